@@ -43,7 +43,7 @@ const flakyProvider = (l1: L1["Service"]): L1["Service"] => ({
   latest: flaky(l1.latest),
   block: (number) => flaky(l1.block(number)),
   events: (from, to) => flaky(l1.events(from, to)),
-  balances: (block) => flaky(l1.balances(block)),
+  factsAt: (block, question) => flaky(l1.factsAt!(block, question)),
   turn: flaky(l1.turn),
   gasMarket: flaky(l1.gasMarket),
   nextNonce: flaky(l1.nextNonce),

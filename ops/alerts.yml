@@ -199,8 +199,8 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "L1 does not show the contracts' events, or shows events that this version does not know. The node keeps its last view of L1."
-          description: "Check that the contracts' addresses are right and that this version of lignum is made for them."
+          summary: "L1 does not show the contracts' events, shows events that this version does not know, or shows events that the contracts' state refutes. The program keeps its last view of L1."
+          description: "If the alarm blames the logs, add or configure another L1 provider. Otherwise check that the contracts' addresses are right and that this version of lignum is made for them."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCertificateInvalid
         expr: "lignum_condition{code=\"CertificateInvalid\"} == 1"

@@ -6,7 +6,6 @@
 import { type AbiEvent, toEventSelector } from "viem"
 import { BlockNumber, Wei } from "../../src/domain/Amount.ts"
 import { BlockRef } from "../../src/domain/Block.ts"
-import type { VaultBalances } from "../../src/domain/contracts/Audit.ts"
 import { type Address, BlockHash, type Bytes32, toAddress, toHex32 } from "../../src/domain/Hash.ts"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { creditKinds, type CreditKind, reserves, splitPot } from "../../src/domain/contracts/Rewards.ts"
@@ -138,18 +137,7 @@ export const historyOf = ({ account, own, spacing, updates }: HistoryOptions) =>
       const all: Array<TimedLog> = []
       for (let number = from; number <= to; number++) all.push(...logsAt(number))
       return all
-    },
-    /** The vault after the last update. */
-    balances: ((): VaultBalances => {
-      const blocks = BigInt(updates) * perUpdate
-      return {
-        credit: own ? blocks * (split.leaf + split.submission) : 0n,
-        unallocated: 0n,
-        redundancyReserve: blocks * split.redundancy,
-        protocolReserve: blocks * split.reserve,
-        balance: blocks * blockFees
-      }
-    })()
+    }
   }
 }
 

@@ -18,7 +18,7 @@ export const requestsOf = {
   latest: 1,
   block: 1,
   events: 1,
-  balances: 2,
+  factsAt: 2,
   turn: 1,
   nextNonce: 1,
   pendingNonce: 1,
@@ -60,7 +60,8 @@ export const longL1 = (options: HistoryOptions) => {
           return Effect.flatMap(answerOf(history, from, to), eventsIn)
         })
       ),
-    balances: () => counted("balances", Effect.succeed(history.balances)),
+    // The history has no contracts. So the view's comparison with them is counted, and finds nothing.
+    factsAt: () => counted("factsAt", Effect.succeed(undefined as never)),
     turn: counted("turn", Effect.succeed({ inFallback: false, index: 0, holder: Option.none(), endsAt: Option.none() })),
     nextNonce: counted("nextNonce", Effect.succeed(options.own ? options.updates : 0)),
     pendingNonce: counted("pendingNonce", Effect.succeed(options.own ? options.updates : 0)),

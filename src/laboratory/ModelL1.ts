@@ -172,14 +172,6 @@ const make = Effect.fnUntraced(function*(account: Address) {
             : Option.some({ block: found.block, succeeded: found.mined.error === undefined, gasUsed: found.mined.gasUsed, cost: found.mined.paid }))
       ),
     creditOf: (owner) => Effect.map(view(owner), ({ account: { credit } }) => Wei.make(credit)),
-    balances: (block) =>
-      Effect.flatMap(chain.blocks, (blocks) => {
-        const { hash, state, timestamp } = blocks[block.number] ?? {}
-        if (hash !== block.hash || state === undefined || timestamp === undefined)
-          return Effect.fail(new L1Unavailable({ operation: "balances", reason: "the block was replaced" }))
-        const { accounts: [own], balance, protocolReserve, redundancyReserve, settlementFund, unallocated } = observe(state, timestamp, [account])
-        return Effect.succeed({ credit: own!.credit, unallocated, redundancyReserve, protocolReserve, settlementFund, balance })
-      }),
     ...modelSnapshot(chain.blocks, account),
     takesProofs: (system, verifyingKeys, stateUpdate) =>
       Effect.map(chain.head, ({ state: { office: { named }, systems: inOffice } }) => {

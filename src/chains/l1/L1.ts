@@ -3,7 +3,6 @@
  */
 import { Context, Effect, type Option, Schema } from "effect"
 import type { Wei } from "../../domain/Amount.ts"
-import type { VaultBalances } from "../../domain/contracts/Audit.ts"
 import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import type { SignalStanding } from "../../domain/fees/FlagPolicy.ts"
@@ -16,6 +15,8 @@ import type { ProofSystemId, Statement } from "../../domain/Proof.ts"
 import type { Transition } from "../../domain/contracts/Transition.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
 import type { ContractState, StoredCheckpoint } from "./view/ContractState.ts"
+import type { Facts, FactsQuestion } from "./view/Findings.ts"
+import type { LogProviders } from "./providers/Suspects.ts"
 import type { L1Event } from "./Events.ts"
 
 /** L1 did not answer, or its answer was invalid. Nothing was changed. Try again later. */
@@ -23,7 +24,9 @@ export class L1Unavailable extends Schema.TaggedError<L1Unavailable>()("L1Unavai
   operation: Schema.String,
   reason: Schema.String,
   /** Whether no provider has the old logs, blocks or state that the request needs. Then waiting does not help. */
-  historyMissing: Schema.optional(Schema.Boolean)
+  historyMissing: Schema.optional(Schema.Boolean),
+  /** Whether a provider gave logs that cannot be true. Asking it again may not help. */
+  logsUnusable: Schema.optional(Schema.Boolean)
 }) {
   override get message() {
     return `L1 did not answer ${this.operation}: ${this.reason}`
@@ -178,7 +181,9 @@ export class L1 extends Context.Service<L1, {
   /** Whether L1 makes a block in nearly every slot, also an empty one. Undefined for a development chain, which may or may not. */
   readonly fillsSlots?: boolean | undefined
   readonly latest: Effect.Effect<L1Block, L1Unavailable>
-  /** The number of L1's finalized block. Undefined for a development chain, which may never finalize one. */
+  /** Whether it is a development chain, which may never finalize a block. */
+  readonly isDevelopment?: boolean | undefined
+  /** The number of the newest block that all providers call finalized. */
   readonly finalized?: Effect.Effect<number, L1Unavailable> | undefined
   /** The block with this number, or none if the chain is shorter. */
   readonly block: (number: number) => Effect.Effect<Option.Option<L1Block>, L1Unavailable>
@@ -235,10 +240,14 @@ export class L1 extends Context.Service<L1, {
   readonly earningsSources?: ReadonlyArray<EarningsSource> | undefined
   /** An account's credit in the vault. */
   readonly creditOf: (account: Address) => Effect.Effect<Wei, L1Unavailable>
-  /** The vault's balances and this account's credit, as of one L1 block. Providers have this state for recent blocks only. */
-  readonly balances: (block: L1Block) => Effect.Effect<VaultBalances, L1Unavailable>
   /** What the contracts store as of a recent block. Without it and `recordsAt`, a view needs all events since the deployment. */
   readonly stateAt?: (block: L1Block) => Effect.Effect<ContractState, L1Unavailable>
+  /** What a view is compared with, as of a recent block. Without it, a view believes the logs. */
+  readonly factsAt?: (block: L1Block, question: FactsQuestion) => Effect.Effect<Facts, L1Unavailable>
+  /** The number of reverts as of a recent block, on which all providers agree (CP-4). */
+  readonly generationAt?: (block: number) => Effect.Effect<number, L1Unavailable>
+  /** Hears how the logs have compared with the contracts' state. */
+  readonly logProviders?: LogProviders | undefined
   /** What the registry stores of some checkpoints, as of a recent block. */
   readonly recordsAt?: (block: L1Block, ids: ReadonlyArray<CheckpointId>) => Effect.Effect<ReadonlyArray<StoredCheckpoint>, L1Unavailable>
   /**

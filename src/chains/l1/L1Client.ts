@@ -13,6 +13,7 @@ import type { Address } from "../../domain/Hash.ts"
 import { type L1StepFailed, onL1Step } from "./account/AccountSteps.ts"
 import { makeProviders, type ProviderUrls, urlsOf } from "./Providers.ts"
 import type { ConnectionOptions } from "./providers/Connection.ts"
+import type { LogProviders } from "./providers/Suspects.ts"
 import { type Clients, makeClients } from "./viem/Clients.ts"
 
 export class L1Client extends Context.Service<
@@ -21,6 +22,7 @@ export class L1Client extends Context.Service<
     readonly chainId: number
     /** They may contain keys. */
     readonly urls: ReadonlyArray<string>
+    readonly logProviders: LogProviders
   }
 >()("lignum/L1Client") {
   /** For a program that keeps running. */
@@ -36,7 +38,8 @@ const open = Effect.fnUntraced(function*(
   const urls = urlsOf(url)
   const given = Option.getOrUndefined(yield* Effect.serviceOption(L1Client))
   if (given?.chainId === chainId && given.urls.join() === urls.join()) return given
-  return { chainId, urls, ...makeClients(chainId, yield* makeProviders(urls, options)) }
+  const providers = yield* makeProviders(urls, options)
+  return { chainId, urls, logProviders: providers.logProviders, ...makeClients(chainId, providers) }
 })
 
 type Registry = { readonly chainId: number; readonly registry: Address }

@@ -10,6 +10,7 @@ import type { L1Unavailable } from "./L1.ts"
 import { unansweredIn } from "./Providers.ts"
 import { SecondProviderMissing } from "./providers/Provider.ts"
 import { activeStateUpdate, predecessorsOf } from "./contracts/Getters.ts"
+import { LogsUnusable } from "./viem/Clients.ts"
 
 /** How long an answer is used. Events tell of a successor earlier. */
 const lifetime = Duration.toMillis("10 minutes")
@@ -86,7 +87,8 @@ export const makeOffice = <E>(
       askedAt = Number.NEGATIVE_INFINITY
       yield* present
       if (!named.every((each) => known.has(each))) {
-        return yield* ask("CheckpointRegistry.stateUpdate", () => Promise.reject(new Error("the state update that events name is not active yet")))
+        const unknown = new LogsUnusable("the state update that events name is not active yet")
+        return yield* ask("CheckpointRegistry.stateUpdate", () => Promise.reject(unknown))
       }
       return known.size > before
     })

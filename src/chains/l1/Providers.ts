@@ -76,9 +76,11 @@ const isCompared = (request: RpcRequest): boolean =>
  */
 export const makeProviders = Effect.fnUntraced(function*(urls: ProviderUrls, options: ConnectionOptions) {
   const providerOf = yield* ProviderOf
-  const { all, any, poll } = withSlotCache(connect(urlsOf(urls).map((url) => providerOf(url)), options))
+  const connection = connect(urlsOf(urls).map((url) => providerOf(url)), options)
+  const { all, any, poll } = withSlotCache(connection)
   const context = yield* Effect.context<never>()
   return {
+    logProviders: connection.logProviders,
     any: transportOf(any, context),
     all: transportOf(all, context),
     poll: transportOf(poll, context),

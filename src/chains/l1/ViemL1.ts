@@ -10,6 +10,7 @@ import { readRecentGas } from "./RecentGas.ts"
 import { makeOffice } from "./Office.ts"
 import { makeUpstream } from "./Providers.ts"
 import { ask, type Contracts } from "./viem/Clients.ts"
+import { makeFacts } from "./viem/Facts.ts"
 import { finalizedNumber, makeReading } from "./viem/Reading.ts"
 import { makeSending } from "./viem/Sending.ts"
 import { makeSnapshot } from "./viem/Snapshot.ts"
@@ -44,7 +45,6 @@ const layerPort: Layer.Layer<L1, never, ViemL1Options | L1Client> = Layer.effect
     const sender = toAddress(signer.address)
     const account = options.prover ?? sender
     const relay = options.sendUrl === undefined ? undefined : yield* makeUpstream(options.sendUrl, chainId)
-    const money = makeVault({ ...clients, account, sender, vault, provers, feeSignal })
     return L1.of({
       account,
       chainId: BigInt(chainId),
@@ -53,15 +53,18 @@ const layerPort: Layer.Layer<L1, never, ViemL1Options | L1Client> = Layer.effect
       proofSystems,
       deployedAt,
       fillsSlots: isDevelopmentChain(chainId) ? undefined : true,
-      finalized: isDevelopmentChain(chainId) ? undefined : finalizedNumber(clients.client),
+      isDevelopment: isDevelopmentChain(chainId),
+      finalized: finalizedNumber(clients.crossChecked),
+      logProviders: clients.logProviders,
       ...makeReading(clients.follower, office, [registry, provers, vault, feeSignal]),
       recentGas: Effect.promise(() => readRecentGas(clients.client, registry, deployedAt)),
       ...makeSending({ ...clients, signer, chainId, office, vault, feeSignal, relay }),
       ...makeStateUpdate(clients.client, office, !isDevelopmentChain(chainId)),
       deployedRules: makeDeployedRules(clients.crossChecked, office, vault),
-      ...money,
+      ...makeVault({ ...clients, sender, vault, provers, feeSignal }),
       earningsSources: yield* makeEarningsSources(options.url, { chainId, vault, account }),
-      ...makeSnapshot({ ...options, ...clients, balances: money.balances })
+      ...makeFacts({ ...options, ...clients, account }),
+      ...makeSnapshot({ ...options, ...clients, account })
     })
   })
 )

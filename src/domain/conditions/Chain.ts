@@ -24,10 +24,16 @@ export const chainConditions = {
   }),
   L1Unreadable: kind({
     severity: "blocking",
-    meaning: "L1 does not show the contracts' events, or shows events that this version does not know. The node keeps its last view of L1.",
-    facts: { failure: Schema.String },
+    meaning: "L1 does not show the contracts' events, shows events that this version does not know, or shows events that " +
+      "the contracts' state refutes. The program keeps its last view of L1.",
+    facts: { failure: Schema.String, byProvider: Schema.optionalKey(Schema.Boolean) },
     message: ({ failure }) => `the contracts' events on L1 cannot be read: ${failure}`,
-    cure: () => "Check that the contracts' addresses are right and that this version of lignum is made for them."
+    cure: ({ byProvider }) =>
+      byProvider
+        ? "Add or configure another L1 provider. The program keeps reading, and goes on when a provider's logs are right."
+        : "Check that the contracts' addresses are right and that this version of lignum is made for them.",
+    usualCure: "If the alarm blames the logs, add or configure another L1 provider. Otherwise check that the contracts' " +
+      "addresses are right and that this version of lignum is made for them."
   }),
   CertificateInvalid: kind({
     severity: "blocking",

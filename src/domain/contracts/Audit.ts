@@ -109,13 +109,19 @@ export const explainDifference = (difference: Difference): string => {
   }
 }
 
-/** Compares the books with the contract's balances as of the same L1 block. `credit` is what the books owe the account. */
-export const compareBooks = (books: Books, credit: bigint, vault: VaultBalances): ReadonlyArray<Difference> => {
+/** Compares the books with what the contract stores. `credit` is what the books owe the account. */
+export const compareBalances = (
+  books: Books,
+  credit: bigint,
+  vault: Omit<VaultBalances, "balance">
+): ReadonlyArray<Difference> => {
   const onL1 = { settlementFund: 0n, ...vault }
   const byEvents = { settlementFund: 0n, ...books, credit, unallocated: unallocated(books) }
-  const owes = owed(books) + books.redundancyReserve + books.protocolReserve + byEvents.settlementFund + unallocated(books)
-  return [
-    ...compared.flatMap((which) => onL1[which] === byEvents[which] ? [] : [{ _tag: "Balance" as const, which, onL1: onL1[which], byEvents: byEvents[which] }]),
-    ...(onL1.balance < owes ? [{ _tag: "Shortfall" as const, holds: onL1.balance, owes }] : [])
-  ]
+  return compared
+    .filter((which) => onL1[which] !== byEvents[which])
+    .map((which) => ({ _tag: "Balance", which, onL1: onL1[which], byEvents: byEvents[which] }))
 }
+
+/** Compares the books with the ether that the contract holds. It owes all that was paid in and not claimed. */
+export const compareEther = ({ claimed, funded }: Books, holds: bigint): ReadonlyArray<Difference> =>
+  holds < funded - claimed ? [{ _tag: "Shortfall", holds, owes: funded - claimed }] : []

@@ -6,7 +6,7 @@ import { explainDifference } from "../../domain/contracts/Audit.ts"
 import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import { L1, type L1Unavailable } from "../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
-import { compareVault, readAsOf } from "../../chains/l1/view/VaultAudit.ts"
+import { readAsOf } from "../../chains/l1/view/ReadAsOf.ts"
 import { type HeadAndFees, PostingGetters } from "./PostingGetters.ts"
 import { roundOf } from "../../chains/l1/view/Head.ts"
 import { L1Account } from "../../chains/l1/account/L1Account.ts"
@@ -45,9 +45,8 @@ export const readPosterState = Effect.fnUntraced(function*(): Effect.fn.Return<
   const getters = yield* PostingGetters
   const newest = yield* account.blockNumber
   const seen = yield* viewWhere(({ block }) => block.number >= newest)
-  const [difference] = yield* compareVault(l1, seen)
+  const [difference] = seen.differences
   if (difference !== undefined) {
-    yield* (yield* RollupView).doubt
     const reason = "its provider may have left out events, so it is not known what was paid: " +
       explainDifference(difference)
     return yield* new L1StepFailed({ step: "reading the payments to the vault", reason })

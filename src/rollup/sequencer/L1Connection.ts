@@ -6,19 +6,14 @@ import { Effect, Layer, Schema } from "effect"
 import type { Header } from "../../domain/Block.ts"
 import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { CheckpointId } from "../../domain/Hash.ts"
-import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { findAny } from "../../chains/ledger/Failover.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { askingLedger } from "../../chains/ledger/Follower.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
-import { RollupView } from "../../chains/l1/RollupView.ts"
-import { confirmedRebuild } from "./ConfirmedRebuild.ts"
 import type { FundOptions } from "../posting/FundKeeper.ts"
 import type { PriceSignalReader } from "./PriceSignals.ts"
 import type { PaidContracts } from "../../chains/l1/account/Registration.ts"
-import { l1Reader } from "../../chains/l1/L1Client.ts"
-import { readAt, registryGetters } from "../../chains/l1/contracts/Getters.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import { postCheckpoints } from "../posting/PostCheckpoints.ts"
 import { followReverts, type RevertFollowerOptions } from "./RevertFollower.ts"
@@ -43,17 +38,10 @@ export const serveL1 = Effect.fnUntraced(function*(options: L1ConnectionOptions)
   const asked = findAny(yield* LedgerSource, ({ genesis }) => Effect.map(genesis, genesisIdOf), (id) => id === options.deployment.genesis)
   const id = yield* retryForever(asked, { ...askingLedger(), reportAfter: 0 })
   if (id !== options.deployment.genesis) return yield* new GenesisDiffers({ ledger: id, contracts: options.deployment.genesis })
-  const client = yield* l1Reader
-  const { floor: tip, generation } = registryGetters(options.deployment)
-  const rebuild = confirmedRebuild({
-    present: (yield* RollupView).present,
-    newestRevert: (block) => onL1Step("reading the newest revert", () => readAt(client, block, { generation, tip })),
-    rebuild: options.rebuild
-  })
   yield* superviseLoops({
     poster: postCheckpoints(options),
     "price-reader": options.signals.follow,
-    "revert-follower": followReverts({ ...options, rebuild })
+    "revert-follower": followReverts(options)
   })
 })
 

@@ -9,6 +9,7 @@ import { Effect, Option, Queue, Stream } from "effect"
 import { untilAnswered } from "../../chains/l1/EventReader.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import type { SeenRevert } from "../../chains/l1/RollupState.ts"
+import { finalGeneration } from "../../chains/l1/view/FinalReverts.ts"
 import type { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import type { Reverted } from "../ledger/LedgerTables.ts"
@@ -36,24 +37,8 @@ export interface RebuildRefused {
 
 const named = ({ event, tip }: SeenRevert): string => `${event.generation} ${event.head} ${tip.hash}`
 
-/** Picks the reverts that L1 can no longer drop. Asks L1 only while a revert waits. */
-const makeFinalReverts = (askFinalized: L1["Service"]["finalized"], confirmations: number) => {
-  let finalized = -1
-  return Effect.fnUntraced(function*({ block, reverts }: Rollup) {
-    const confirmed = reverts.filter(({ event }) => block.number - event.at.block + 1 >= confirmations)
-    if (askFinalized === undefined) return confirmed
-    const isFinal = ({ event }: SeenRevert): boolean => event.at.block <= finalized
-    if (!confirmed.every(isFinal)) {
-      const stated = yield* untilAnswered(askFinalized, "read L1's finalized block")
-      // A view that is behind the finalized block may be of a fork that has lost.
-      if (stated <= block.number) finalized = stated
-    }
-    return confirmed.filter(isFinal)
-  })
-}
-
 /**
- * Makes the ledger follow every revert on L1, in order. The ledger remembers which ones it has followed, so a restart
+ * Makes the ledger follow each revert on L1 that is final. The ledger remembers which ones it has followed, so a restart
  * repeats none. Finality is read from the context's `L1`, which `layerView` provides with the view.
  */
 export const followReverts = Effect.fnUntraced(function*(
@@ -61,7 +46,8 @@ export const followReverts = Effect.fnUntraced(function*(
 ): Effect.fn.Return<never, never, RollupView> {
   const { changes } = yield* RollupView
   const l1 = Option.getOrUndefined(yield* Effect.serviceOption(L1))
-  const finalReverts = makeFinalReverts(l1?.finalized, options.confirmations)
+  const finalized = l1?.isDevelopment === true ? undefined : l1?.finalized
+  const finality = { finalized, generationAt: l1?.generationAt, confirmations: options.confirmations }
   const views = yield* Queue.sliding<Rollup>(1)
 
   const follow = ({ event, oldest, tip }: SeenRevert) =>
@@ -81,13 +67,16 @@ export const followReverts = Effect.fnUntraced(function*(
     )
 
   const rebuilding = Effect.gen(function*() {
-    let done = ""
+    let done: string | undefined
     while (true) {
-      const reverts = yield* Effect.flatMap(Queue.take(views), finalReverts)
-      const all = reverts.map(named).join()
-      if (all === done) continue
-      yield* Effect.forEach(reverts, follow, { discard: true })
-      done = all
+      const rollup = yield* Queue.take(views)
+      // The ledger has followed the older reverts, or L1 would have had no later checkpoint to revert.
+      const revert = rollup.reverts.at(-1)
+      if (revert === undefined || named(revert) === done) continue
+      const final = yield* untilAnswered(finalGeneration(finality, rollup), "read L1's finalized block")
+      if (final < revert.event.generation) continue
+      yield* follow(revert)
+      done = named(revert)
     }
   })
 

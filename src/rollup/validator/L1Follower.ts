@@ -9,30 +9,22 @@ import type { L1Event } from "../../chains/l1/Events.ts"
 import type { Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
+import { type Finality, finalGeneration } from "../../chains/l1/view/FinalReverts.ts"
 import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
-import type { SignalPort } from "./FinalSignal.ts"
 import type { SlashingProtection } from "./SlashingProtection.ts"
 
 export interface FollowerParts {
   readonly view: Pick<RollupView["Service"], "changes" | "present">
-  /** Events that the view has read since the last round. The view itself forgets checkpoints that are settled. */
+  /** Checkpoints and validator sets that the view has confirmed since the last round. The view forgets settled ones. */
   readonly heard: Set<L1Event>
-  readonly signal: Pick<SignalPort, "block">
+  readonly finality: Finality
   readonly store: BatchStore
   readonly protection: SlashingProtection | undefined
 }
 
-export const isOfCertificates = ({ _tag }: L1Event): boolean => {
-  return _tag === "CheckpointRegistered" || _tag === "ValidatorSetChanged"
-}
-
 /** A view that starts from the contracts' state knows its oldest checkpoint without the certificate. */
 const unknownCertificate = new QuorumCertificate({ signature: "0x", signers: 0n })
-
-/** The number of reverts up to an L1 block. A snapshot does not say when the reverts before it were. */
-const generationAt = ({ generation, reverts, snapshotAt = 0 }: Rollup, block: number): number =>
-  snapshotAt > block ? 0 : generation - reverts.filter(({ event }) => event.at.block > block).length
 
 export class L1Follower {
   /** The number of reverts that L1 has finalized. */
@@ -58,16 +50,11 @@ export class L1Follower {
 
   /** Asks L1 only while a revert waits for finality. */
   readonly followFinality = Effect.fnUntraced(function*(this: L1Follower): Effect.fn.Return<never> {
-    const { signal, view } = this.#parts
-    const until = (holds: (rollup: Rollup) => boolean) => Stream.runHead(Stream.filter(view.changes, holds))
-    const asking = Effect.suspend(() => signal.block("finalized"))
+    const { finality, view } = this.#parts
+    const asking = Effect.flatMap(view.present, (rollup) => finalGeneration(finality, rollup))
     while (true) {
-      yield* until(({ generation }) => generation > this.finalGeneration)
-      const { number } = yield* retryForever(asking, { what: "read L1's finalized block", pause: "5 seconds" })
-      // A view that is behind the finalized block may be of a fork that has lost.
-      yield* Effect.timeoutOption(until(({ block }) => block.number >= number), "1 minute")
-      const rollup = yield* view.present
-      const final = rollup.block.number >= number ? generationAt(rollup, number) : 0
+      yield* Stream.runHead(Stream.filter(view.changes, ({ generation }) => generation > this.finalGeneration))
+      const final = yield* retryForever(asking, { what: "read L1's finalized block", pause: "5 seconds" })
       this.finalGeneration = Math.max(this.finalGeneration, final)
       yield* Effect.sleep("12 seconds")
     }

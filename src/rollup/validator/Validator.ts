@@ -37,7 +37,7 @@ import { BatchMaker, makingBatches } from "./BatchMaker.ts"
 import { BatchStore, type StoreFault } from "./BatchStore.ts"
 import { checkpointServers } from "./CheckpointServers.ts"
 import { FinalSignal, type SignalPort } from "./FinalSignal.ts"
-import { isOfCertificates, L1Follower } from "./L1Follower.ts"
+import { L1Follower } from "./L1Follower.ts"
 import { copyFromPeers } from "./PeerCopy.ts"
 import { type Refusal, Signer } from "./Signer.ts"
 import { SlashingProtection } from "./SlashingProtection.ts"
@@ -84,7 +84,7 @@ export class Validator extends Context.Service<Validator, {
   static layer(parts: ValidatorParts): Layer.Layer<Validator | RollupView, StoreFault | LedgerMismatch, Needs> {
     return Layer.suspend(() => {
       const heard = new Set<L1Event>()
-      const listener = Layer.succeed(EventListener, (event) => void (isOfCertificates(event) && heard.add(event)))
+      const listener = Layer.succeed(EventListener, (event) => void heard.add(event))
       const ledgers = Layer.effect(LedgerSource, checkpointServers(parts.join))
       const view = Layer.provide(Layer.fresh(RollupView.layer), [listener, ledgers])
       return Layer.provideMerge(Layer.effect(Validator, make(parts, heard)), view)
@@ -122,7 +122,9 @@ const make = Effect.fnUntraced(function*(
     return SlashingProtection.open({ sql, signatory, store }, confirmation)
   }
   const protection = signing && (yield* protect(signing))
-  const follower = new L1Follower({ view: yield* RollupView, heard, signal, store, protection })
+  const finalized = l1.finalized ?? Effect.map(Effect.suspend(() => signal.block("finalized")), ({ number }) => number)
+  const finality = { finalized, generationAt: l1.generationAt }
+  const follower = new L1Follower({ view: yield* RollupView, heard, finality, store, protection })
   const maker = new BatchMaker({
     rules: pace,
     terms,

@@ -14,7 +14,8 @@ import type { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { operatorAccount } from "../../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../../src/devnet/DevnetConfig.ts"
-import { available, compareBooks, unallocated } from "../../../src/domain/contracts/Audit.ts"
+import { findingsOf, noFindings } from "../../../src/chains/l1/view/Findings.ts"
+import { available, unallocated } from "../../../src/domain/contracts/Audit.ts"
 import type { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { epochOf, multiplierIn, quietSignal } from "../../../src/domain/fees/FeeSignal.ts"
 import type { Address } from "../../../src/domain/Hash.ts"
@@ -115,7 +116,11 @@ describe("a view that starts from the contracts' state", () => {
         const end = yield* l1.latest
         const all = yield* l1.events(1, end.number)
         const last = fold(beforeDeployment, all, account)
-        const balances = yield* l1.balances(end)
+        const findings = (state: RollupState, block) => {
+          const head = (state.beyond.at(-1)?.checkpoint ?? state.behind)!.id
+          const facts = l1.factsAt(block, { head, withEther: true, withValidatorKeys: true, provers: state.provers.length })
+          return Effect.map(facts, (stored) => findingsOf(state, stored))
+        }
 
         for (let number = begin; number <= end.number; number += 2) {
           const where = `history ${i}, L1 block ${number}`
@@ -143,7 +148,8 @@ describe("a view that starts from the contracts' state", () => {
             return { ...deed, update: { ...update, assignment, updatedAt: update?.first === 1 ? null : update?.updatedAt } }
           }
           assert.deepStrictEqual(continued.own.deeds.map(audited), last.own.deeds.filter(({ at }) => at.block > number).map(audited), where)
-          assert.deepStrictEqual(compareBooks(continued.books, continued.own.credited - continued.own.claimed, balances), [], where)
+          assert.deepStrictEqual(yield* findings(continued, end), noFindings, where)
+          for (const state of [followed, snapshot]) assert.deepStrictEqual(yield* findings(state, block), noFindings, where)
 
           const cases = {
             "waiting checkpoints after a hand-over": snapshot.beyond.length > 0 && followed.validators.length > 1,

@@ -32,7 +32,7 @@ const pruned = (answer: "an error" | "an empty list") => (port: L1["Service"]): 
       answer === "an error"
         ? unlessOlder(kept.logs, from, l1.events(from, to))
         : Effect.flatMap(l1.latest, ({ number }) => l1.events(Math.max(from, number - kept.logs), to)),
-    balances: (block) => unlessOlder(kept.state, block.number, l1.balances(block)),
+    factsAt: (block, question) => unlessOlder(kept.state, block.number, l1.factsAt(block, question)),
     stateAt: (block) => unlessOlder(kept.state, block.number, l1.stateAt(block)),
     recordsAt: (block, ids) => unlessOlder(kept.state, block.number, l1.recordsAt(block, ids))
   }

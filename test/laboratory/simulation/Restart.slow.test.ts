@@ -174,7 +174,8 @@ const waits: ReadonlyArray<Wait> = [
         chain.amend((state) => {
           const provers = { ...state.provers, order: [{ prover: alice, since: 0n }] }
           const accounts = new Map([[alice, { credit: 0n, reputation: { ...noReputation, amount: 10n ** 9n, updates: 3 } }]])
-          return { state: { ...state, provers, vault: { ...state.vault, accounts, totalReputation: { amount: 10n ** 10n, at: 0n } } }, effects: [] }
+          const effects = state.provers.order.length > 0 ? [] : [{ _tag: "ProverRegistered", prover: alice, position: 0 }]
+          return { state: { ...state, provers, vault: { ...state.vault, accounts, totalReputation: { amount: 10n ** 10n, at: 0n } } }, effects }
         })),
     // Three quarters of the first hour.
     inTheMiddle: () => from(45 * minute),

@@ -28,7 +28,7 @@ const sicknesses: Readonly<Record<string, { readonly code?: ConditionCode; reado
     members: (l1) => ({ latest: Effect.map(l1.block(0), Option.getOrThrow), block: (number) => number === 0 ? l1.block(0) : Effect.succeedNone })
   },
   "refuses what only the settler asks": { code: "L1Unavailable", members: () => ({ turn: refused("turn") }) },
-  "refuses what only the auditor asks": { code: "L1Unavailable", members: () => ({ balances: () => refused("balances") }) },
+  "refuses what only the view's check asks": { code: "L1Unavailable", members: () => ({ factsAt: () => refused("factsAt") }) },
   "refuses receipts": { code: "L1Unavailable", members: () => ({ receipt: () => refused("receipt") }) },
   "says that gas is too dear": { code: "GasTooDear", members: () => ({ gasMarket: Effect.succeed({ baseFee: 10n ** 15n, priorityFee: 1n }) }) },
   "gives events that cannot be read": { code: "L1Unreadable", members: () => ({ events: () => Effect.die(new Error("unknown event")) }) },

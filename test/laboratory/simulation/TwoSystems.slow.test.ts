@@ -92,7 +92,10 @@ describe("a rollup with two proof systems", () => {
           })
       })
       yield* operator.start
-      yield* (yield* ModelChain).amend((state) => ({ state, effects: [{ _tag: "SuccessorNamed", successor: bob, dueAt: 604_800n }] }))
+      yield* (yield* ModelChain).amend((state) => ({
+        state: { ...state, office: { ...state.office, named: { stateUpdate: bob, systems: state.systems, dueAt: 604_800n } } },
+        effects: [{ _tag: "SuccessorNamed", successor: bob, dueAt: 604_800n }]
+      }))
       yield* pass(minute)
       assert.deepStrictEqual((yield* now(operator.alarms.changes)).map(({ cause }) => "takesProofs" in cause && cause.takesProofs), [true])
     }).pipe(Effect.provide(world("successor", 2))))

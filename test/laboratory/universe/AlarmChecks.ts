@@ -50,6 +50,8 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   L1Unavailable: { by: ["Provider"], lingers: 6 * minute },
   L1Unreadable: { by: ["Provider"], lingers: 6 * minute },
   ProviderFailing: { by: ["Provider"], lingers: 6 * minute },
+  // If every provider's logs miss the vault's balances, the vault may be at fault.
+  MoneyDiffers: { by: ["hidesLogs", "inventsLogs"], lingers: 6 * minute },
   ProvidersDisagree: { by: ["Provider"], lingers: 6 * minute },
   StepFailing: { by: ["Provider", "LedgerOutage", "DiskFull"], lingers: 3 * minute },
   NonceUnexplained: { by: ["Provider"], lingers: 3 * minute },
@@ -64,6 +66,9 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
 
 /** A node has no reason to ask a spare provider for logs or estimates again. It forgets the failure instead. */
 export const spareRefusal: Explanation = { by: ["refusesLogs", "refusesCalls"], lingers: 16 * minute }
+
+/** A provider whose logs were refuted rests, and its warning lasts as long. */
+export const refutedLogs: Explanation = { by: ["hidesLogs", "inventsLogs"], lingers: 16 * minute }
 
 const isOfKind = (fault: Fault, kind: Explanation["by"][number]): boolean => {
   return fault._tag === kind || ("how" in fault && fault.how === kind)
@@ -90,6 +95,7 @@ const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { ca
   const mayMissRevert = () => recently({ by: ["UnprovableBlock"], lingers: Infinity }) && recently({ by: ["Provider"], lingers: 6 * minute })
   if (missesCheckpoint && mayMissRevert()) return true
   if (cause._tag === "ProviderFailing" && cause.provider !== "provider-0" && recently(spareRefusal)) return true
+  if (cause._tag === "ProviderFailing" && recently(refutedLogs)) return true
   // A host whose roles have moved no longer makes the request that failed, so its warning ends only by expiring.
   const mayBeIdle = cause._tag === "ProviderFailing" && plan.provers[prover]!.twoHosts
   if (mayBeIdle && recently({ ...spareRefusal, by: ["Provider"] })) return true

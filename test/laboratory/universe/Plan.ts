@@ -4,6 +4,7 @@
  */
 import { Schema } from "effect"
 import { roleNames } from "../../../src/prover/rpc/RoleTransport.ts"
+import { eventKinds } from "./providers/InventedEvents.ts"
 
 export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
 
@@ -27,11 +28,19 @@ export const providerFaults = [
   "syncing",
   "loadBalanced",
   "omitsLogs",
+  "hidesLogs",
+  "inventsLogs",
   "prunedLogs",
   "prunedState",
   "liesAboutMoney"
 ] as const
 export type ProviderFault = typeof providerFaults[number]
+
+/** A provider's fault. `inventsLogs` needs an event. `hidesLogs` hides that event, or else all. */
+export const providerFields = {
+  how: Schema.Literals(providerFaults),
+  event: Schema.optionalKey(Schema.Literals(eventKinds))
+}
 
 /** What is wrong with a prover's programs. `Machines.ts` has each of them. */
 export const proverFaults = ["wrongBuild", "wrongProofs", "wrongVerifier", "refusesWitnesses", "crashes"] as const
@@ -83,7 +92,7 @@ export const Fault = Schema.TaggedUnion({
   /** The operator asks the node to claim its credit. */
   ClaimAsked: { ...instant, ...some },
   /** The providers at these places of `l1.url` are faulty. */
-  Provider: { ...lasting, ...some, providers: Places, how: Schema.Literals(providerFaults) }
+  Provider: { ...lasting, ...some, providers: Places, ...providerFields }
 })
 export type Fault = typeof Fault.Type
 export type FaultOf<Tag extends Fault["_tag"]> = Extract<Fault, { readonly _tag: Tag }>

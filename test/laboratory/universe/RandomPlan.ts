@@ -8,6 +8,7 @@ import { Array, Struct } from "effect"
 import { roleNames } from "../../../src/prover/rpc/RoleTransport.ts"
 import { type SeededRandom, seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { endOf, type Fault, hits, ledgerFaults, type Plan, proverFaults, type ProverPlan, providerFaults } from "./Plan.ts"
+import { eventKinds } from "./providers/InventedEvents.ts"
 
 /** All faults but a long one are over after so many seconds. */
 const faultyTime = 480
@@ -50,6 +51,14 @@ const quarters: Partial<typeof weights> = { Provider: 3, HostDown: 3, Unprovable
 /** In seconds: from what NTP corrects to a machine that boots with a wrong date. */
 const clockErrors = [5, 120, 3_600, 2 * 86_400, 400 * 86_400]
 
+/** The event that a fault of logs is about. */
+export const eventFor = (random: SeededRandom, how: string) => {
+  const isOfOneKind = how === "inventsLogs" || (how === "hidesLogs" && random.chance(1, 2))
+  return isOfOneKind ? { event: pick(random, how === "inventsLogs" ? eventKinds : usualEvents) } : {}
+}
+
+const usualEvents = ["CheckpointRegistered", "StateUpdated", "Funded", "Credited", "Claimed"]
+
 const providerFault = (
   random: SeededRandom,
   provers: ReadonlyArray<ProverPlan>,
@@ -63,7 +72,7 @@ const providerFault = (
   }
   // Sometimes all provers use the same provider.
   const hit = random.chance(1, 4) ? provers.map((_, at) => at) : [prover]
-  return { _tag: "Provider", ...time, provers: hit, providers: someOf(random, count), how }
+  return { _tag: "Provider", ...time, provers: hit, providers: someOf(random, count), how, ...eventFor(random, how) }
 }
 
 const randomFault = (
@@ -138,7 +147,8 @@ const longFault = (random: SeededRandom, plans: ReadonlyArray<ProverPlan>): Faul
   const time = { at: 150 + random.integer(120), lasts: 26 * 60 }
   const provers = plans.map((_, at) => at)
   const how = pick(random, providerFaults.filter((how) => how !== "liesAboutMoney"))
-  const provider = { _tag: "Provider", ...time, provers, providers: [0, 1, 2], how } as const
+  const lasts = how === "hidesLogs" ? 2 * 3_600 : time.lasts
+  const provider = { _tag: "Provider", ...time, lasts, provers, providers: [0, 1, 2], how, ...eventFor(random, how) } as const
   return pick<Fault>(random, [
     provider,
     provider,

@@ -6,7 +6,7 @@ import { replaceable } from "../../../src/chains/l1/view/Follower.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import { atRest } from "./Agreement.ts"
-import { spareRefusal } from "./AlarmChecks.ts"
+import { refutedLogs, spareRefusal } from "./AlarmChecks.ts"
 import { calm } from "./Calm.ts"
 import type { Invariant } from "./Journal.ts"
 import { provingTime } from "./Machines.ts"
@@ -108,7 +108,7 @@ const expectRest = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, never, World> {
   yield* expectWithin(run, catchUpTime + (yield* backlogTime(run)), "progress", unsettled)
   run.journal.write("RUN", "all checkpoints are settled")
-  const mayLinger = faultsOf(run.plan, "Provider").some(({ how }) => spareRefusal.by.includes(how))
+  const mayLinger = faultsOf(run.plan, "Provider").some(({ how }) => [...spareRefusal.by, ...refutedLogs.by].includes(how))
   const limit = mayLinger ? spareRefusal.lingers : restTime
   yield* expectWithin(run, limit, "agreement", differing(run, nodes, atRest))
   run.journal.write("RUN", "all nodes are at rest")

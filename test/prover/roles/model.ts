@@ -154,7 +154,8 @@ const knobs = Effect.gen(function*() {
         const accounts = new Map(state.vault.accounts).set(account, { ...known, reputation: { amount: reputation, workedAt: 0n, updates } })
         const totalReputation = { amount: 10n * reputation, at: 0n }
         const provers = { ...state.provers, order: [{ prover: account, since: 0n }] }
-        return { state: { ...state, provers, vault: { ...state.vault, accounts, totalReputation } }, effects: [] }
+        const effects = state.provers.order.length > 0 ? [] : [{ _tag: "ProverRegistered", prover: account, position: 0 }]
+        return { state: { ...state, provers, vault: { ...state.vault, accounts, totalReputation } }, effects }
       }),
     sent: line.sent,
     reorg: (depth) => chain.reorg(depth, ({ transaction: { sender } }) => sender !== account),

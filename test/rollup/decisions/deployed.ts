@@ -5,7 +5,6 @@ import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import { RollupView } from "../../../src/chains/l1/RollupView.ts"
-import { compareVault } from "../../../src/chains/l1/view/VaultAudit.ts"
 import { Checkpoint, encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
 import { contractsCheck } from "../../../src/prover/checks/L1Checks.ts"
@@ -56,7 +55,7 @@ export const freshNode = (url, json) => {
   return Effect.gen(function*() {
     assert.isUndefined(yield* contractsCheck([url], deployment, deployment.rollup.parameters).look)
     const [l1, view] = [yield* L1, yield* (yield* RollupView).present]
-    assert.deepStrictEqual(yield* compareVault(l1, view), [])
+    assert.deepStrictEqual([view.differences, view.corrections], [[], 0])
     const snapshot = yield* l1.stateAt(view.block)
     assert.deepStrictEqual([snapshot.tip, snapshot.switchedOff], [view.tip, view.switchedOff])
     return { tip: view.tip.number, proves: yield* l1.takesProofs(1, deployment.proofSystems["stand-in"].verifyingKeys) }

@@ -60,6 +60,8 @@ class Member {
   files = new Map()
   /** The list in its terms.json, or an error. */
   termsFile = []
+  /** What its L1 provider does to each answer with logs. */
+  changeLogs = (events) => events
 
   constructor(committee, key) {
     this.committee = committee
@@ -76,7 +78,8 @@ class Member {
     const signing = this.key && { key: this.key, record: this.record ??= yield* database, confirmation }
     const files = { batches: this.batches ??= yield* database, witnesses: folderOf(this.files) }
     const tooWide = Effect.fail(new L1Unavailable({ operation: "eth_getLogs", reason: "block range is too wide" }))
-    const events = (l1) => (from, to) => to - from >= widestRange ? tooWide : l1.events(Math.max(from, logsFrom), to)
+    const logs = (l1, from, to) => Effect.map(l1.events(from, to), (events) => this.changeLogs(events, from, to))
+    const events = (l1) => (from, to) => to - from >= widestRange ? tooWide : logs(l1, Math.max(from, logsFrom), to)
     const pruning = Effect.map(L1, (l1) => ({ ...l1, events: events(l1) }))
     const provider = Layer.provide(Layer.effect(L1, pruning), ModelL1.layer(sender))
     const memory = Layer.succeed(RollupMemory, this.memory)

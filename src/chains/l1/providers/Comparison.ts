@@ -8,7 +8,7 @@ import type { Upstream } from "./Upstream.ts"
 import { includes, isAnswer, outageGrace, type Pool, resultOf, type UpstreamReply } from "./Pool.ts"
 import { type Ask, ProvidersDisagree, type RpcRequest, SecondProviderMissing, type Unanswered } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
-import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcPlace } from "./Replies.ts"
+import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcBlock, type RpcPlace } from "./Replies.ts"
 import { mostBehind } from "./Survey.ts"
 
 /** Providers receive a new block at different times. So answers must differ so many times to count as different. */
@@ -21,6 +21,10 @@ const pause = { first: 500, longest: 4_000 }
 const receiptParts = ["blockHash", "status", "gasUsed", "effectiveGasPrice"]
 
 const isReceipt = ({ method }: RpcRequest): boolean => method === "eth_getTransactionReceipt"
+
+const isForFinalized = (request: RpcRequest): boolean => {
+  return request.method === "eth_getBlockByNumber" && paramsOf(request)[0] === "finalized"
+}
 
 const comparable = (request: RpcRequest, answer: Answer): string =>
   answer._tag === "Refusal"
@@ -69,6 +73,7 @@ export class Comparison {
 
   readonly read: Ask = (request) =>
     Effect.gen({ self: this }, function*() {
+      if (isForFinalized(request)) return yield* this.#oldestBlock(request)
       const answer = yield* this.#compare(request)
       for (const disputed of new Map(this.#disputes).values()) {
         // Every signature needs the nonce. So no nonce is given while any other answer is in dispute.
@@ -77,6 +82,17 @@ export class Comparison {
       }
       return yield* resultOf(answer)
     })
+
+  /** Providers learn of finality at different times, which is no dispute. The oldest block is final for all. */
+  #oldestBlock(request: RpcRequest): ReturnType<Ask> {
+    return Effect.gen({ self: this }, function*() {
+      const heard = yield* this.#hear(request, false)
+      const results = heard.flatMap(({ reply }) => reply._tag === "Result" ? [reply.value as RpcBlock | null] : [])
+      const blocks = results.filter((block) => block !== null)
+      if (blocks.length < 2) return yield* resultOf(yield* this.#alone(request, heard, false))
+      return blocks.reduce((oldest, block) => Number(block.number) < Number(oldest.number) ? block : oldest)
+    })
+  }
 
   /**
    * Compares a disputed request again. Providers prune blocks and receipts, and say so in many ways. So a dispute

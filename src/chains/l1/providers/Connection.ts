@@ -9,7 +9,8 @@
  *
  * A request passes these parts from top to bottom:
  * - `SlotCache.ts` answers from memory while no newer block can exist.
- * - `Comparison.ts` asks all providers about money. `LogReader.ts` compares their logs.
+ * - `Comparison.ts` asks all providers about money. `LogReader.ts` compares their logs, and `Suspects.ts` rests
+ *   a provider whose logs the contracts' state refutes.
  * - `Pool.ts` asks one provider after the other, and gives a transaction to all. `Survey.ts` finds those that lag.
  * - `Upstream.ts` is one provider. `Health.ts` keeps its faults by method, and `Pacer.ts` its limit per second.
  * - `Replies.ts` and `ErrorWords.ts` tell L1's answers from the provider's failures.
@@ -26,6 +27,7 @@ import { LogReader } from "./LogReader.ts"
 import type { Expectations } from "./Upstream.ts"
 import { outageGrace, Pool } from "./Pool.ts"
 import type { Ask, Provider } from "./Provider.ts"
+import { type LogProviders, Suspects } from "./Suspects.ts"
 
 export interface ConnectionOptions extends Expectations {
   /** How long all other providers must have failed before one is trusted alone about money. Default: two minutes. */
@@ -39,17 +41,20 @@ export interface Connection {
   readonly all: Ask
   /** Whether providers disagree about any request of `all`. */
   readonly hasDisputes: () => boolean
+  readonly logProviders: LogProviders
 }
 
 /** @param providers in order of preference */
 export const connect = (providers: ReadonlyArray<Provider>, options: ConnectionOptions): Connection => {
   const pool = new Pool(providers, options)
-  const logs = new LogReader(pool)
+  const suspects = new Suspects(pool.upstreams)
+  const logs = new LogReader(pool, suspects)
   const any: Ask = (request) => {
     if (request.method === "eth_sendRawTransaction") return pool.broadcast(request)
     return request.method === "eth_getLogs" ? logs.read(request) : pool.any(request)
   }
   const grace = Duration.toMillis(Duration.fromInputUnsafe(options.trustAloneAfter ?? outageGrace))
   const comparison = new Comparison(pool, grace)
-  return { any, all: providers.length > 1 ? comparison.read : any, hasDisputes: () => comparison.hasDisputes }
+  const all = providers.length > 1 ? comparison.read : any
+  return { any, all, hasDisputes: () => comparison.hasDisputes, logProviders: suspects }
 }

@@ -4,12 +4,16 @@
  *
  * Logs of old blocks are read once, so all providers are asked for them. The follower reads recent
  * blocks many times, so all providers are asked for those only now and then.
+ *
+ * The fullest answer must not simply win, or each further provider would be one more that can
+ * invent a log. So a log counts only if the preferred provider's own receipt does not refute it.
  */
-import { Effect } from "effect"
+import { Effect, Schema } from "effect"
 import type { Upstream } from "./Upstream.ts"
 import { includes, type Pool, resultOf, type UpstreamReply } from "./Pool.ts"
 import { type Ask, ProvidersFail, type RpcRequest } from "./Provider.ts"
-import { blocksOf, failure, type RpcBlock, type RpcPlace } from "./Replies.ts"
+import { type Answer, blocksOf, failure, type RpcBlock, RpcLog } from "./Replies.ts"
+import type { Suspects } from "./Suspects.ts"
 
 /** One in so many requests for recent logs goes to all providers. */
 const comparedEvery = 5
@@ -18,36 +22,55 @@ const comparedEvery = 5
 const toleratedLag = 2
 
 const omission = failure("it leaves out logs that another provider has")
+const invention = failure("it shows a log that another provider's receipt of that transaction lacks")
 
 interface Logs {
   readonly upstream: Upstream
-  readonly logs: ReadonlyArray<RpcPlace>
+  readonly logs: ReadonlyArray<RpcLog>
 }
 
 const logsIn = ({ upstream, reply }: UpstreamReply): ReadonlyArray<Logs> => {
-  return reply._tag === "Result" ? [{ upstream, logs: reply.value as ReadonlyArray<RpcPlace> }] : []
+  return reply._tag === "Result" ? [{ upstream, logs: reply.value as ReadonlyArray<RpcLog> }] : []
 }
 
 const omits = (upstream: Upstream, request: RpcRequest): boolean => {
   return upstream.health.faultOf(upstream.kindOf(request))?.reason === omission.reason
 }
 
-/** A log of a transaction that has more logs in `full` than in `part`. */
-const firstMissing = (part: Logs, full: Logs): RpcPlace | undefined => {
+/** The logs of the first transaction that has more of them in `full` than in `part`. */
+const firstMissing = (part: Logs, full: Logs): ReadonlyArray<RpcLog> | undefined => {
   if (part.logs.length >= full.logs.length) return undefined
   const byTransaction = ({ logs }: Logs) => Map.groupBy(logs, (log) => log.transactionHash.toLowerCase())
   const has = byTransaction(part)
-  return [...byTransaction(full)].find(([hash, { length }]) => length > (has.get(hash)?.length ?? 0))?.[1][0]
+  return [...byTransaction(full)].find(([hash, { length }]) => length > (has.get(hash)?.length ?? 0))?.[1]
 }
+
+const hasLogs = Schema.is(Schema.Struct({ blockHash: Schema.String, logs: Schema.Array(RpcLog) }))
+
+const byContent = (logs: ReadonlyArray<RpcLog>): Map<string, Array<RpcLog>> =>
+  Map.groupBy(logs, ({ address, data, topics }) => [address, ...topics, data].join().toLowerCase())
+
+/** Whether a provider's receipt lacks some logs of one transaction. Undefined if it has no receipt in their block. */
+const receiptLacks = Effect.fnUntraced(function*(upstream: Upstream, logs: ReadonlyArray<RpcLog>) {
+  const { blockHash, transactionHash } = logs[0]!
+  const reply = yield* upstream.send({ method: "eth_getTransactionReceipt", params: [transactionHash] })
+  if (reply._tag !== "Result" || !hasLogs(reply.value) || reply.value.blockHash !== blockHash) return undefined
+  const has = byContent(reply.value.logs)
+  return [...byContent(logs)].some(([content, { length }]) => length > (has.get(content)?.length ?? 0))
+})
 
 /** The answer with the most logs. More logs count only if the provider that lacks them does not refute them. */
 const fullest = Effect.fnUntraced(function*(first: Logs, others: ReadonlyArray<Logs>) {
+  const inventors = new Set<Logs>()
   let best = first
   for (const other of others) {
     const missing = firstMissing(best, other)
-    if (missing !== undefined && (yield* includes(best.upstream, missing)) !== false) best = other
+    if (missing === undefined) continue
+    const isInvented = yield* receiptLacks(best.upstream, missing)
+    if (isInvented === true) inventors.add(other)
+    else if (isInvented === false || (yield* includes(best.upstream, missing[0]!)) !== false) best = other
   }
-  return best
+  return { best, inventors }
 })
 
 /** Whether a provider has the logs of a block. The block's header shows if it has any. Undefined if it has none. */
@@ -61,40 +84,49 @@ const hasLogsOf = Effect.fnUntraced(function*(upstream: Upstream, number: number
 })
 
 /** Notes in a provider's health whether its logs were complete. */
-const judge = (request: RpcRequest, given: Logs, best: Logs): Effect.Effect<void> => {
+const judge = Effect.fnUntraced(function*(request: RpcRequest, given: Logs, best: Logs): Effect.fn.Return<void> {
   const { logs, upstream } = given
   const missing = firstMissing(given, best)
   if (missing !== undefined) {
-    const isLate = Number(missing.blockNumber) < (blocksOf(request)?.to ?? Infinity) - toleratedLag
-    return isLate ? upstream.record(request, omission) : Effect.void
+    const isLate = Number(missing[0]!.blockNumber) < (blocksOf(request)?.to ?? Infinity) - toleratedLag
+    // If its receipt lacks them too, only the contracts' state shows which provider is wrong.
+    if (isLate && (yield* receiptLacks(upstream, missing)) !== true) yield* upstream.record(request, omission)
+    return
   }
   // A range without logs does not show that the provider has stopped leaving them out.
-  if (logs.length === 0 && omits(upstream, request)) return Effect.void
-  return upstream.record(request, { _tag: "Result", value: logs })
-}
+  if (logs.length === 0 && omits(upstream, request)) return
+  yield* upstream.record(request, { _tag: "Result", value: logs })
+})
 
 export class LogReader {
   readonly #pool: Pool
+  readonly #suspects: Suspects
   /** For how many blocks behind its newest one each provider is known to keep logs. */
   readonly #depths = new Map<Upstream, number>()
   #requests = 0
 
-  constructor(pool: Pool) {
+  constructor(pool: Pool, suspects: Suspects) {
     this.#pool = pool
+    this.#suspects = suspects
   }
 
   readonly read: Ask = (request) =>
     Effect.gen({ self: this }, function*() {
       const pool = this.#pool
-      const available = yield* pool.available(request)
-      const up = pool.upstreams.filter(({ isUp }) => isUp)
+      const available = yield* this.#suspects.withoutRested(yield* pool.available(request))
+      const up = yield* this.#suspects.byTrust(pool.upstreams.filter(({ isUp }) => isUp))
       if (up.some((upstream) => upstream.isOld(request))) return yield* this.#readOld(request, up, available)
-      if (this.#requests++ % comparedEvery === 0 && available.length > 1) {
+      if (this.#requests++ % comparedEvery === 0 && available.length > 1 && !(yield* this.#suspects.areOnTrial)) {
         return yield* this.#choose(request, yield* pool.askEach(available, request))
       }
       const complete = available.filter((upstream) => !omits(upstream, request))
-      return yield* resultOf((yield* pool.firstAnswer(request, complete)).reply)
+      return yield* this.#take(yield* pool.firstAnswer(request, complete))
     })
+
+  #take({ reply, upstream }: UpstreamReply<Answer>): ReturnType<Ask> {
+    this.#suspects.gave(upstream)
+    return resultOf(reply)
+  }
 
   #readOld(request: RpcRequest, up: ReadonlyArray<Upstream>, available: ReadonlyArray<Upstream>): ReturnType<Ask> {
     return Effect.gen({ self: this }, function*() {
@@ -140,9 +172,13 @@ export class LogReader {
     return Effect.gen({ self: this }, function*() {
       for (const { upstream, reply } of heard) if (reply._tag === "Failure") yield* upstream.record(request, reply)
       const [first, ...others] = heard.flatMap(logsIn)
-      if (first === undefined) return yield* resultOf((yield* this.#pool.firstAnswer(request, [], heard)).reply)
-      const best = yield* fullest(first, others)
-      for (const given of [first, ...others]) yield* judge(request, given, best)
+      if (first === undefined) return yield* this.#take(yield* this.#pool.firstAnswer(request, [], heard))
+      const compared = (yield* this.#suspects.areOnTrial) ? [] : others
+      const { best, inventors } = yield* fullest(first, compared)
+      for (const given of [first, ...compared]) {
+        yield* inventors.has(given) ? given.upstream.record(request, invention) : judge(request, given, best)
+      }
+      this.#suspects.gave(best.upstream)
       return best.logs
     })
   }

@@ -54,12 +54,14 @@ export type RpcBlock = typeof RpcBlock.Type
 export const RpcPlace = Schema.Struct({ blockNumber: Count, blockHash: Hash, transactionHash: Hash })
 export type RpcPlace = typeof RpcPlace.Type
 
-const RpcLog = Schema.Struct({
+export const RpcLog = Schema.Struct({
   ...RpcPlace.fields,
   address: hex(/^0x[0-9a-f]{40}$/i),
   topics: Schema.Array(Hash),
   data: Bytes
 })
+export type RpcLog = typeof RpcLog.Type
+
 const RpcReceipt = Schema.Struct({ ...RpcPlace.fields, status: Count, gasUsed: Quantity, effectiveGasPrice: Quantity })
 
 const forms: Readonly<Record<string, (value: unknown) => boolean>> = {

@@ -54,8 +54,12 @@ const shortReason = (error: unknown): string => {
     : String(error)
 }
 
+/** A provider gave logs that cannot be true. */
+export class LogsUnusable extends Error {}
+
 /** Converts what viem throws to the port's error. */
 export const unavailable = (operation: string) => (error: unknown): L1Unavailable => {
+  if (error instanceof LogsUnusable) return new L1Unavailable({ operation, reason: error.message, logsUnusable: true })
   return new L1Unavailable({ operation, reason: shortReason(error), historyMissing: lacksHistory(error) })
 }
 

@@ -6,7 +6,7 @@ import { type Block, BlockNotFoundError, type Log, type PublicClient } from "vie
 import { type Address, Bytes32, toAddress } from "../../../domain/Hash.ts"
 import { addTimes, decodeInTurns } from "../EventDecoder.ts"
 import type { L1Event } from "../Events.ts"
-import type { L1, L1Block, L1Unavailable } from "../L1.ts"
+import { type L1, type L1Block, L1Unavailable } from "../L1.ts"
 import type { Office } from "../Office.ts"
 import { Amount, ask, askOptional, Count, toNumber, unavailable } from "./Clients.ts"
 
@@ -72,6 +72,11 @@ const logsInReceipts = (client: PublicClient, emitters: ReadonlyArray<Address>, 
     return receipts.flatMap(({ logs }) => logs.filter(({ address }) => emitters.includes(toAddress(address))))
   })
 
+const undecodable = (error: unknown): L1Unavailable => {
+  const { operation, reason } = unavailable("eth_getLogs")(error)
+  return new L1Unavailable({ operation, reason, logsUnusable: true })
+}
+
 const eventsOf = (
   client: PublicClient,
   times: BlockTimes,
@@ -84,7 +89,7 @@ const eventsOf = (
   const fromReceipts = (error: L1Unavailable) => Effect.mapError(logsInReceipts(client, emitters, from), () => error)
   return (from < to ? logs : Effect.catch(logs, fromReceipts)).pipe(
     Effect.flatMap((found) => times.add(client, found)),
-    Effect.flatMap((timed) => Effect.mapError(decodeInTurns(timed), unavailable("eth_getLogs")))
+    Effect.flatMap((timed) => Effect.mapError(decodeInTurns(timed), undecodable))
   )
 }
 

@@ -1,10 +1,9 @@
 /**
- * The part of the L1 port that reads the vault's balances and the provers' weight in the fee signal.
+ * The part of the L1 port that reads credits and the provers' weight in the fee signal.
  */
 import { Effect, identity } from "effect"
 import type { PublicClient } from "viem"
 import { Wei } from "../../../domain/Amount.ts"
-import type { VaultBalances } from "../../../domain/contracts/Audit.ts"
 import type { SignalStanding } from "../../../domain/fees/FlagPolicy.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import { feeSignalAbi, rewardVaultAbi } from "../contracts/abi.ts"
@@ -14,29 +13,12 @@ import { ask, type Clients } from "./Clients.ts"
 import { latestBlock } from "./Reading.ts"
 
 export interface VaultOptions extends Clients {
-  /** The account that is paid. */
-  readonly account: Address
   /** The account that flags. */
   readonly sender: Address
   readonly vault: Address
   readonly provers: Address
   readonly feeSignal: Address
 }
-
-const balances = (
-  { account, vault, crossChecked }: VaultOptions,
-  { number }: L1Block
-): Effect.Effect<VaultBalances, L1Unavailable> =>
-  ask("RewardVault.balances", async () => {
-    const blockNumber = BigInt(number)
-    const { creditOf, fund, protocolReserve, redundancyReserve, unallocated } = vaultGetters({ vault })
-    const getters = { credit: creditOf(account), unallocated, redundancyReserve, protocolReserve, settlementFund: fund }
-    const [stored, balance] = await Promise.all([
-      readAt(crossChecked, blockNumber, getters),
-      crossChecked.getBalance({ address: vault, blockNumber })
-    ])
-    return { ...stored, balance }
-  })
 
 const signalAt = (
   client: PublicClient,
@@ -60,13 +42,12 @@ const signalAt = (
 
 export const makeVault = (
   options: VaultOptions
-): Pick<L1["Service"], "creditOf" | "balances" | "reputationOf" | "totalReputation" | "signal"> => {
+): Pick<L1["Service"], "creditOf" | "reputationOf" | "totalReputation" | "signal"> => {
   const { client, crossChecked } = options
   const vault = { address: options.vault, abi: rewardVaultAbi } as const
   const { creditOf, reputationOf } = vaultGetters(options)
   return {
     creditOf: (account) => ask("RewardVault.creditOf", async () => Wei.make(await readOne(crossChecked, "latest", creditOf(account)))),
-    balances: (block) => balances(options, block),
     reputationOf: (account) => ask("RewardVault.reputationOf", () => readOne(client, "latest", reputationOf(account))),
     totalReputation: ask(
       "RewardVault.totalReputation",

@@ -39,20 +39,30 @@ export interface Mark<S> {
   readonly state: S
 }
 
+/** What the state of the latest block is made of. */
+export interface History<S> {
+  /** The state at a final block. */
+  readonly base: Mark<S>
+  /** The newer blocks that have events or were once the latest, oldest first. */
+  readonly recent: ReadonlyArray<FoldedBlock<S>>
+}
+
 export interface FollowerOptions<S> {
   readonly initial: S
   /** Returns a new state. States are immutable. */
   readonly step: (state: S, event: L1Event) => S
   /** Receives the state as of the latest L1 block, each time a new block or a late event has been read. */
-  readonly publish: (state: S, block: L1Block) => Effect.Effect<void>
+  readonly publish: (state: S, block: L1Block, history: History<S>) => Effect.Effect<void>
   /** Is told before `publish` that an earlier answer of the provider lacked events. */
   readonly onLateEvents?: () => void
   /** Is told before `publish` that L1 has replaced blocks. */
   readonly onReorganisation?: () => void
   /** The state of an earlier follower at a final block. */
   readonly resume?: Mark<S> | undefined
-  /** Receives states at final blocks, from which another follower can resume. */
-  readonly finalized?: (mark: Mark<S>) => Effect.Effect<void>
+  /** Receives the blocks with events when they become a part of the base. */
+  readonly onFinal?: (blocks: ReadonlyArray<EventBlock>) => void
+  /** Is told of each answer with logs that cannot be true, and so lead to no state. */
+  readonly onUnusableLogs?: (error: L1Unavailable) => Effect.Effect<void>
   /**
    * Is asked before the follower reads blocks that are final already, because a provider may lack their logs. Returns the state to read on
    * from: `base`, or another one.
@@ -86,7 +96,7 @@ class Follower<S> {
   readonly #omission = new Attempts<L1Unavailable>({
     what: "read the contracts' events",
     reportAfter: "1 minute",
-    alarm: ({ reason }) => ({ _tag: "L1Unreadable", failure: reason })
+    alarm: ({ reason }) => ({ _tag: "L1Unreadable", failure: reason, byProvider: true })
   })
   /** The last block whose known events an answer lacked, until an answer has events again. */
   #omitted: number | undefined
@@ -94,9 +104,11 @@ class Follower<S> {
   published: L1Block | undefined
 
   constructor(l1: L1["Service"], options: FollowerOptions<S>) {
-    this.#l1 = l1
+    const { onUnusableLogs = () => Effect.void } = options
+    const report = (error: L1Unavailable) => error.logsUnusable === true ? onUnusableLogs(error) : Effect.void
+    this.#l1 = { ...l1, events: (from, to) => Effect.tapError(l1.events(from, to), report) }
     this.#options = options
-    this.#reader = makeEventReader(l1)
+    this.#reader = makeEventReader(this.#l1)
     this.#deployment = { upTo: l1.deployedAt - 1, anchor: null, state: options.initial }
     this.#base = options.resume ?? this.#deployment
   }
@@ -124,7 +136,7 @@ class Follower<S> {
       this.#reread = { at: now, left: isKnown ? this.#reread.left - 1 : rereading.times }
       if (!changed) return
       this.published = latest
-      yield* this.#options.publish(this.#tail.at(-1)!.state, latest)
+      yield* this.#options.publish(this.#tail.at(-1)!.state, latest, { base: this.#base, recent: this.#tail })
     })
 
   get #upTo(): number {
@@ -184,7 +196,7 @@ class Follower<S> {
   /** Moves the base on: over blocks that are final already, and otherwise once in a while. */
   #finalize(latest: L1Block): Effect.Effect<void, L1Unavailable> {
     return Effect.gen({ self: this }, function*() {
-      const { finalized = () => Effect.void, remember = replaceable, step } = this.#options
+      const { onFinal, remember = replaceable, step } = this.#options
       const final = latest.number - remember
       if (this.#upTo >= final && this.#base.upTo + remember > final) return
       while (this.#base.upTo < final) {
@@ -194,7 +206,7 @@ class Follower<S> {
         const anchor = last === undefined ? this.#base.anchor : { number: last.number, hash: last.hash }
         this.#base = { upTo, anchor, state }
         this.#tail = fold(this.#base.state, step, this.#tail.filter(({ number }) => number > upTo))
-        yield* finalized(this.#base)
+        onFinal?.(blocks)
         if (blocks.length >= foldedAtOnce) yield* Effect.yieldNow
       }
     })
@@ -251,7 +263,9 @@ class Follower<S> {
     if (newest === undefined) return Effect.void
     return Effect.gen({ self: this }, function*() {
       if ((yield* this.#isOnChain(newest, latest)) && (yield* this.#hashOf(latest.number)) === latest.hash) return
-      return yield* unusable("eth_getLogs", `the provider's logs are not of the chain of its block ${latest.number}`)
+      const error = unusable("eth_getLogs", `the provider's logs are not of the chain of its block ${latest.number}`)
+      yield* this.#options.onUnusableLogs?.(error) ?? Effect.void
+      return yield* error
     })
   }
 

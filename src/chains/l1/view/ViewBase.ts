@@ -1,12 +1,15 @@
 /**
  * The state at a final L1 block from which a view reads on. It is stored for the next process,
  * and replaced by a snapshot if the provider lacks the events after it.
+ *
+ * Invariant: a state becomes the base only when the contracts have confirmed a state that follows from it.
  */
 import { Context, Effect, Option, Schema } from "effect"
 import { LedgerSource } from "../../ledger/LedgerSource.ts"
-import type { Mark } from "./Follower.ts"
+import type { FollowerOptions, Mark } from "./Follower.ts"
 import { L1, type L1Block } from "../L1.ts"
 import { beforeDeployment, RollupState } from "../RollupState.ts"
+import type { Origin } from "./Rereading.ts"
 import { chooseStart, recentBlocks } from "./ViewStart.ts"
 
 /** Stores a view's state for the next process. */
@@ -32,84 +35,99 @@ const recentHeaders = 2_000
 const MarkJson = Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({
   upTo: Schema.Int,
   anchor: Schema.NullOr(Schema.Struct({ number: Schema.Int, hash: Schema.String })),
-  state: RollupState
+  state: RollupState,
+  /** Absent in the states of versions that did not compare them with the contracts. */
+  isConfirmed: Schema.optionalKey(Schema.Boolean)
 })))
 
 type Base = Mark<RollupState>
 
-/** The members `resume`, `finalized` and `startFrom` are for the follower. */
 export class ViewBase {
   readonly #l1: L1["Service"]
   readonly #ledger: LedgerSource["Service"] | undefined
   readonly #store: (base: Base) => Effect.Effect<void>
   #newest: Base | undefined
+  #isUnchecked: boolean
   /** The snapshot that this process took last. */
   #snapshot: Base | undefined
-  /** Whether `#newest` is in doubt, until the follower has another base. */
-  #isDoubted = false
+  /** Whether the present reading continues `#newest`. */
+  #isContinued = true
   /** The newest L1 block that this process has read. */
   #readUpTo = 0
 
   constructor(
     l1: L1["Service"],
     ledger: LedgerSource["Service"] | undefined,
-    stored: Base | undefined,
+    stored: typeof MarkJson.Type | undefined,
     store: (base: Base) => Effect.Effect<void>
   ) {
     this.#l1 = l1
     this.#ledger = ledger
     this.#newest = stored
+    this.#isUnchecked = stored !== undefined && stored.isConfirmed !== true
     this.#store = store
   }
 
-  resume(): Base | undefined {
-    return this.#isDoubted ? undefined : this.#newest
+  /** Whether an earlier version stored the base, and no comparison has confirmed it since. */
+  get isUnchecked(): boolean {
+    return this.#isUnchecked
   }
 
-  /** Makes the next follower start as far back as the provider allows. */
-  forget(): void {
-    this.#isDoubted = true
+  /** Where a new follower begins. */
+  begin(origin: Origin): Pick<FollowerOptions<RollupState>, "resume" | "startFrom"> {
+    let hasBegun = false
+    this.#isContinued = origin === "base"
+    return {
+      resume: origin === "events" ? undefined : this.#newest,
+      startFrom: (known, latest) => {
+        const wanted = hasBegun ? "base" : origin
+        hasBegun = true
+        return wanted === "base" && this.#isRecent(known, latest) ? Effect.succeed(known) : this.#choose(known, wanted)
+      }
+    }
   }
 
   reached({ number }: L1Block): void {
     this.#readUpTo = number
   }
 
-  readonly finalized = (base: Base): Effect.Effect<void> => {
-    const last = this.resume()
-    return last !== undefined && base.upTo < last.upTo + rememberEvery ? Effect.void : this.#keep(base)
+  /** Takes the base of a confirmed reading. */
+  confirmed(base: Base): Effect.Effect<void> {
+    const last = this.#newest
+    const gain = base.upTo - (last?.upTo ?? Number.NEGATIVE_INFINITY)
+    const isNearLast = this.#isContinued && !this.#isUnchecked && gain >= 0 && gain < rememberEvery
+    if (isNearLast || (last === undefined && base.state.tip === null)) return Effect.void
+    this.#newest = base
+    this.#isUnchecked = false
+    this.#isContinued = true
+    return this.#store(base)
   }
 
-  readonly startFrom = (known: Base, latest: L1Block): Effect.Effect<Base> =>
-    Effect.gen({ self: this }, function*() {
-      if (this.#isRecent(known, latest)) return known
-      const doubted = this.#isDoubted ? { snapshot: this.#snapshot } : undefined
+  #choose(known: Base, origin: Origin): Effect.Effect<Base> {
+    return Effect.gen({ self: this }, function*() {
       const before = this.#newest?.state ?? beforeDeployment
-      const start = yield* chooseStart(this.#l1, this.#ledger, { known, before, doubted })
+      const start = yield* chooseStart(this.#l1, this.#ledger, { known, before, origin, snapshot: this.#snapshot })
       if (start === known) return known
-      if (start !== this.#snapshot) yield* this.#announce(start)
+      if (start !== this.#snapshot) yield* this.#announce(start, origin)
       this.#snapshot = start
-      yield* this.#keep(start)
+      this.#isContinued = false
       return start
     })
+  }
 
   #isRecent({ anchor, upTo }: Base, { number }: L1Block): boolean {
     if (anchor === null || anchor.number < number - recentHeaders) return false
     return Math.max(upTo, this.#readUpTo) >= number - recentBlocks
   }
 
-  #announce({ upTo }: Base): Effect.Effect<void> {
+  #announce({ upTo }: Base, origin: Origin): Effect.Effect<void> {
     const start = `starting from the contracts' state at L1 block ${upTo}`
-    if (this.#newest === undefined) return Effect.logInfo(`${start}, without the events before it`)
-    return this.#isDoubted
-      ? Effect.logError(`the L1 provider lacks the events that could explain the difference: ${start}`)
+    if (origin !== "base") {
+      return Effect.logError(`the L1 provider lacks the events that could explain the difference: ${start}`)
+    }
+    return this.#newest === undefined
+      ? Effect.logInfo(`${start}, without the events before it`)
       : Effect.logWarning(`the L1 provider may lack events after block ${this.#newest.upTo}: ${start}`)
-  }
-
-  #keep(base: Base): Effect.Effect<void> {
-    this.#newest = base
-    this.#isDoubted = false
-    return this.#store(base)
   }
 }
 
@@ -125,6 +143,7 @@ export const makeViewBase: Effect.Effect<ViewBase, never, L1> = Effect.gen(funct
     Option.filter(({ state }) => state.validators.length > 0)
   )
   const encode = Schema.encodeEffect(MarkJson)
-  const store = (base: Base) => Effect.flatMap(Effect.orDie(encode(base)), (text) => memory.remember(name, text))
+  const textOf = (base: Base) => Effect.orDie(encode({ ...base, isConfirmed: true }))
+  const store = (base: Base) => Effect.flatMap(textOf(base), (text) => memory.remember(name, text))
   return new ViewBase(l1, ledger, Option.getOrUndefined(stored), store)
 })

@@ -9,6 +9,7 @@ import type { LedgerSource } from "../../ledger/LedgerSource.ts"
 import { type Mark, replaceable } from "./Follower.ts"
 import { type L1, type L1Block, L1Unavailable } from "../L1.ts"
 import { deploymentWidth, logsReach, widths } from "../LogDepth.ts"
+import type { Origin } from "./Rereading.ts"
 import { readSnapshot, type SnapshotSources } from "./RollupSnapshot.ts"
 import type { RollupState } from "../RollupState.ts"
 
@@ -24,7 +25,7 @@ const mostRequests = 25
 /**
  * How far behind the newest block a snapshot is taken. The first is final, and ordinary providers
  * keep its state. The second is for one that keeps less, and for a ledger that has just replaced
- * its checkpoints. The newest block itself may not be complete (`VaultAudit.ts`).
+ * its checkpoints. The newest block itself may not be complete (`ReadAsOf.ts`).
  */
 const depths = [replaceable, 2]
 
@@ -72,10 +73,11 @@ export interface StartQuestion {
   /** The newest state that it ever had. A snapshot continues its totals. */
   readonly before: RollupState
   /**
-   * Set if the view contradicts the contracts. A snapshot would hide the difference. So the view
-   * reads all events again if it can, however many there are, or else those after its own snapshot.
+   * With `events`, the view contradicts the contracts, and a snapshot could hide the difference. So the view
+   * reads all events again if it can, however many there are, or else those after its own last `snapshot`.
    */
-  readonly doubted?: { readonly snapshot: Start | undefined } | undefined
+  readonly origin: Origin
+  readonly snapshot: Start | undefined
 }
 
 /** Failures of a snapshot after which the view reads all events instead, if the provider has them. */
@@ -85,7 +87,7 @@ const patience = 5
 export const chooseStart = (
   l1: Port,
   ledger: LedgerSource["Service"] | undefined,
-  { before, doubted, known }: StartQuestion
+  { before, known, origin, snapshot: own }: StartQuestion
 ): Effect.Effect<Start> => {
   const { recordsAt, stateAt } = l1
   if (ledger === undefined || stateAt === undefined || recordsAt === undefined) return Effect.succeed(known)
@@ -93,15 +95,16 @@ export const chooseStart = (
   let failures = 0
   return Effect.gen(function*() {
     const latest = yield* l1.latest
-    const isFirst = known.state.tip === null && doubted === undefined && failures < patience
-    if (yield* isFirst ? isYoung(l1, latest) : hasEventsAfter(l1, known, latest)) return known
-    const own = doubted?.snapshot
-    if (own !== undefined && (yield* hasEventsAfter(l1, own, latest))) return own
+    const isFirst = known.state.tip === null && origin === "base" && failures < patience
+    const isForced = origin === "snapshot"
+    const canReadOn = isFirst ? isYoung(l1, latest) : hasEventsAfter(l1, known, latest)
+    if (isForced ? failures > 0 : yield* canReadOn) return known
+    if (origin === "events" && own !== undefined && (yield* hasEventsAfter(l1, own, latest))) return own
     const snapshot = yield* Effect.result(
       Effect.firstSuccessOf(depths.map((depth) => snapshotAt(l1, sources, latest.number - depth, before)))
     )
     // Without its ledger, a node has no work that a long reading would bring forward.
-    if (Result.isFailure(snapshot) && snapshot.failure._tag !== "LedgerUnavailable") failures++
+    if (Result.isFailure(snapshot) && (isForced || snapshot.failure._tag !== "LedgerUnavailable")) failures++
     return yield* Effect.fromResult(snapshot)
   }).pipe(
     retryForever({ what: "start from the contracts' state", pause: { first: "1 second", longest: "30 seconds" } })

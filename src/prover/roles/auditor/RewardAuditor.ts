@@ -1,6 +1,6 @@
 /**
- * The reward auditor: compares the vault's balances with its events, and this node's credits with the rules (RW-5, RW-7). It also claims
- * this node's credit when that is worth the gas.
+ * The reward auditor: compares this node's credits with the rules, and reports how the vault's balances differ from its events (RW-5, RW-7).
+ * It also claims this node's credit when that is worth the gas.
  */
 import { Context, Duration, Effect, Equal, Layer, Option, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
@@ -13,7 +13,6 @@ import { Profit } from "../../../domain/outbox/Profit.ts"
 import { Claiming, usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
 import { replaceable } from "../../../chains/l1/view/Follower.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
-import { compareVault } from "../../../chains/l1/view/VaultAudit.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
@@ -37,8 +36,6 @@ export interface AuditorOptions {
   readonly claimAtLeast: bigint
   /** A credit must be at least this many times the gas cost of claiming it. */
   readonly claimGasShare: bigint
-  /** The most L1 blocks between two comparisons of the vault with its events. Default: 32. */
-  readonly compareEvery?: number
 }
 
 export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorOptions", {
@@ -49,20 +46,6 @@ export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorO
 const claimInterval = Duration.seconds(2)
 
 const WeiSum = Schema.BigIntFromString
-
-/** The last comparison of the vault with its events. */
-interface Comparison {
-  readonly block: Rollup["block"]
-  /** This node's credits up to that block. */
-  readonly credited: bigint
-  readonly agreed: boolean
-}
-
-/** Providers count requests, so not every block has a comparison. Slots without a block count, too. */
-const isDue = ({ block, own }: Rollup, last: Comparison | undefined, every: number): boolean => {
-  if (last === undefined || !last.agreed || own.credited !== last.credited) return true
-  return Math.abs(block.number - last.block.number) >= every || block.timestamp - last.block.timestamp >= 12 * every
-}
 
 /** The audit as of one L1 block. */
 export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")({
@@ -118,7 +101,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
   static readonly layer = Layer.effect(
     RewardAuditor,
     Effect.gen(function*() {
-      const { claimAtLeast, claimGasShare, compareEvery = 32 } = yield* AuditorOptions
+      const { claimAtLeast, claimGasShare } = yield* AuditorOptions
       const { parameters } = yield* SettlerOptions
       const l1 = yield* L1
       const store = yield* Store
@@ -128,21 +111,6 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       const fibers = yield* RoleFibers
       const report = yield* SubscriptionRef.make<AuditReport | undefined>(undefined)
       const rules = { parameters, account: l1.account }
-
-      let last: Comparison | undefined
-      /** Compares L1's balances with the events, both as of the same block. */
-      const compare = Effect.fnUntraced(function*(seen: Rollup) {
-        const { block } = seen
-        if (!isDue(seen, last, compareEvery)) return { notCompared: null, differences: [] }
-        const differences = yield* compareVault(l1, seen)
-        const isNew = differences.length > 0 && last?.agreed !== false
-        if (isNew && !(yield* rollup.wasComplete(seen))) return { notCompared: `events of L1 block ${block.number} came late`, differences: [] }
-        last = { block, credited: seen.own.credited, agreed: differences.length === 0 }
-        if (differences.length === 0) return { notCompared: null, differences }
-        // L1 is asked by block number. After a reorganisation, the answer is for another block with that number.
-        const onChain = Option.exists(yield* l1.block(block.number), ({ hash }) => hash === block.hash)
-        return onChain ? { notCompared: null, differences } : { notCompared: `L1 replaced block ${block.number}`, differences: [] }
-      }, Effect.catch(({ message }) => Effect.succeed({ notCompared: message, differences: [] as ReadonlyArray<Difference> })))
 
       /** Compares the credits of this node's transactions with the rules, and finishes the audit of transactions that L1 can no longer drop. */
       const auditDeeds = Effect.fnUntraced(function*(seen: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
@@ -190,15 +158,9 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       const audit = Effect.fnUntraced(function*(seen: Rollup) {
         yield* tellReward(seen)
         const expected = Map.groupBy(yield* store.unauditedCredits, ({ transaction }) => transaction)
-        const vault = yield* compare(seen)
-        // The provider may have left out events. Then the next view is complete.
-        const readsAgain = vault.differences.length > 0 && (yield* rollup.doubt)
         const deeds = yield* auditDeeds(seen, expected)
-        const differences = [...vault.differences, ...deeds.differences]
-        if (differences.length === 0) {
-          // The alarm stays on if L1 did not answer.
-          if (vault.notCompared === null) yield* alarms.observe("the audit", undefined)
-        } else if (!readsAgain) yield* alarms.observe("the audit", { _tag: "MoneyDiffers", differences })
+        const differences = [...seen.differences, ...deeds.differences]
+        yield* alarms.observe("the audit", differences.length === 0 ? undefined : { _tag: "MoneyDiffers", differences })
         const { books, own: { claimed, credited, refunded = 0n, unclassified = 0n }, short, snapshotAt } = seen
         const kinds = hasFund(parameters) ? { earned: credited - refunded - unclassified, refunded } : {}
         const totals = { credited, claimable: credited - claimed, claimed, ...(snapshotAt === undefined ? {} : { snapshotAt }) }
@@ -206,8 +168,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
           report,
           new AuditReport({
             l1Block: seen.block.number,
-            compared: vault.notCompared === null,
-            notCompared: vault.notCompared,
+            compared: seen.notCompared === null,
+            notCompared: seen.notCompared,
             differences,
             checkedBlocks: deeds.checkedBlocks,
             books,

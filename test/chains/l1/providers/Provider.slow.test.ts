@@ -90,7 +90,7 @@ describe("L1 through a provider", () => {
         latest: l1.latest,
         block: l1.block(latest.number),
         events: l1.events(latest.number, latest.number),
-        balances: l1.balances(latest),
+        factsAt: l1.factsAt(latest, { head: undefined, withEther: true, withValidatorKeys: false, provers: undefined }),
         turn: l1.turn,
         nextNonce: l1.nextNonce,
         pendingNonce: l1.pendingNonce,

@@ -114,6 +114,10 @@ const answerToAll = (...results: ReadonlyArray<ReadonlyArray<bigint>>) =>
     result: results.map((words) => ({ success: true, returnData: concat(words.map((word) => toHex32(word))) }))
   })
 
+/** In the order of the getters in `viem/Facts.ts`. */
+const registryFacts = [[5n], [0n], [0n], [0n, 4n], [BigInt(prover(102))], [0n, 0n]]
+const otherFacts = [[5n, 5n], [0n], [5n], [5n], [5n], [5n], [5n, 5n, 0n, 0n, 1n, 0n], [1n], [5n], [0n], [1n], [12n], [1_000_000n], [900_000n]]
+
 /** What L1 answers to a request when nothing is wrong. */
 const answers: Readonly<Record<string, unknown>> = {
   eth_blockNumber: "0x7",
@@ -126,7 +130,7 @@ const answers: Readonly<Record<string, unknown>> = {
   eth_estimateGas: "0x5208",
   eth_sendRawTransaction: hash,
   eth_getBalance: "0xde0b6b3a7640000",
-  [multicall]: answerToAll([5n], [5n], [5n], [5n], [5n]),
+  [multicall]: answerToAll(...registryFacts, ...otherFacts),
   [signalCall]: answerToAll([12n], [1_000_000n], [0n], [3n], [1n], [16_000n, 3n], [0n]),
   ...Object.fromEntries([...calls].map(([key, { result }]) => [key, result]))
 }
@@ -200,12 +204,14 @@ const operations = (signed: SignedTransaction): Readonly<Record<string, Operatio
     knows: ["eth_getTransactionByHash", (l1) => l1.knows(signed.hash)],
     send: ["eth_sendRawTransaction", (l1) => l1.send(signed)],
     receipt: ["eth_getTransactionReceipt", (l1) => Effect.tap(l1.receipt(signed.hash), ifSome(receiptSound))],
-    balances: [multicall, (l1) => l1.balances(newest)],
+    facts: [multicall, factsOf],
     signal: [signalCall, (l1) => l1.signal],
-    vaultBalance: ["eth_getBalance", (l1) => l1.balances(newest)],
+    vaultBalance: ["eth_getBalance", factsOf],
     ...Object.fromEntries([...calls].map(([request, { functionName }]): [string, Operation] => [functionName, [request, readings[functionName]!]]))
   }
 }
+
+const factsOf = (l1) => l1.factsAt(newest, { head: undefined, withEther: true, withValidatorKeys: false, provers: undefined })
 
 let hours = 0
 

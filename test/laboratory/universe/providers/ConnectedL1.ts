@@ -125,6 +125,7 @@ const sending = (model: Port, { all, any }: Connection) => {
 export const connectedL1 = (model: Port, connection: Connection): Port => {
   const { all, any } = connection
   const words = new Words()
+  const allOrOne: Ask = (asked) => Effect.catchTag(all(asked), "SecondProviderMissing", () => any(asked))
   return {
     ...mapRequests(model, (_, answer) => words.call(any, answer)),
     ...reading(connection),
@@ -132,7 +133,12 @@ export const connectedL1 = (model: Port, connection: Connection): Port => {
     stateAt: (block) => words.call(all, model.stateAt!(block), numberToHex(block.number)),
     recordsAt: (block, ids) => words.call(all, model.recordsAt!(block, ids), numberToHex(block.number)),
     creditOf: (account) => words.call(all, model.creditOf(account)),
-    // A client answers for its own block with this number, which may be of another fork.
-    balances: ({ number }) => words.call(all, Effect.flatMap(model.latest, model.balances), numberToHex(number))
+    factsAt: ({ number }, question) => {
+      // A client answers for its own block with this number, which may be of another fork.
+      const facts = Effect.flatMap(model.latest, (block) => model.factsAt!(block, question))
+      return words.call(allOrOne, facts, numberToHex(number))
+    },
+    generationAt: (block) => words.call(all, model.generationAt!(block), numberToHex(block)),
+    logProviders: connection.logProviders
   }
 }

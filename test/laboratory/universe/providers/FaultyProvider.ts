@@ -8,7 +8,8 @@ import { blocksOf } from "../../../../src/chains/l1/providers/Replies.ts"
 import type { ModelBlock, ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import type { Journal } from "../Journal.ts"
 import { type FaultOf, isActive, type ProviderFault } from "../Plan.ts"
-import { answerRequest, type RpcAnswer } from "./ModelClient.ts"
+import { inventedEvent } from "./InventedEvents.ts"
+import { answerRequest, logJson, type RpcAnswer } from "./ModelClient.ts"
 
 type Blocks = ReadonlyArray<ModelBlock>
 
@@ -21,6 +22,9 @@ interface Asked {
   readonly luck: number
   /** How many blocks the oldest one that the request names is behind the newest. */
   readonly age: number
+  /** The provider's blocks, and the fault. */
+  readonly blocks: Blocks
+  readonly fault: FaultOf<"Provider">
 }
 
 /** Pruned providers keep so many blocks. */
@@ -40,6 +44,15 @@ const logs = ["eth_getLogs"]
 const calls = ["eth_call", "eth_estimateGas"]
 const money = ["eth_getBalance", "eth_getTransactionCount"]
 
+/** Adds an event to every tenth block. Final blocks get them too, so a program that starts meanwhile reads some. */
+const withInventions = ({ answer, blocks, fault, request }: Asked): RpcAnswer => {
+  const { from, to } = blocksOf(request)!
+  const invented = blocks.slice(from, to + 1)
+    .filter(({ number }) => number % 10 === 5)
+    .map((block) => logJson(inventedEvent(fault.event!, block, blocks)))
+  return Effect.map(answer, (all) => [...all, ...invented].toSorted((a, b) => Number(a.blockNumber) - Number(b.blockNumber)))
+}
+
 /** The faults that change answers. The others change which blocks the provider has. */
 const answers: Readonly<Partial<Record<ProviderFault, (asked: Asked) => RpcAnswer>>> = {
   unreachable: () => refusal({ reason: "it cannot be reached (ECONNREFUSED)" }),
@@ -52,6 +65,8 @@ const answers: Readonly<Partial<Record<ProviderFault, (asked: Asked) => RpcAnswe
   losesAnswers: ({ answer, luck }) => luck < 0.3 ? Effect.andThen(Effect.ignore(answer), badGateway) : answer,
   dropsTransactions: only(["eth_sendRawTransaction"], () => Effect.succeed("0x00")),
   omitsLogs: only(logs, ({ age, answer, luck }) => age < 4 && luck < 0.5 ? Effect.succeed([]) : answer),
+  hidesLogs: only(logs, ({ answer, fault }) => Effect.map(answer, (all) => all.filter(({ event }) => fault.event !== undefined && event._tag !== fault.event))),
+  inventsLogs: only(logs, withInventions),
   prunedLogs: only(
     logs,
     ({ age, answer }) => age > keptBlocks ? refusal({ reason: "pruned history unavailable", code: 4_444 }) : answer
@@ -88,7 +103,7 @@ export class FaultyProvider implements Provider {
       const blocks = active.reduce((had, fault) => this.#blocksDuring(fault, had, luck), yield* this.#chain.blocks)
       const age = blocks.length - 1 - (blocksOf(request)?.from ?? Infinity)
       return yield* active.reduce(
-        (answer, { how }) => answers[how]?.({ request, answer, luck, age }) ?? answer,
+        (answer, fault) => answers[fault.how]?.({ request, answer, luck, age, blocks, fault }) ?? answer,
         Effect.suspend(() => answerRequest(this.#chain, blocks, request))
       )
     })

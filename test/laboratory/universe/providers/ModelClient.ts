@@ -31,7 +31,7 @@ const blockJson = ({ events, hash, number, timestamp, transactions }: ModelBlock
 })
 export type BlockJson = ReturnType<typeof blockJson>
 
-const logJson = (event: L1Event) => ({
+export const logJson = (event: L1Event) => ({
   blockNumber: numberToHex(event.at.block),
   blockHash: event.at.blockHash,
   transactionHash: event.at.transaction,
@@ -43,13 +43,14 @@ const logJson = (event: L1Event) => ({
 export type LogJson = ReturnType<typeof logJson>
 
 const receiptIn = (blocks: ReadonlyArray<ModelBlock>, transactionHash: TransactionHash) => {
-  for (const { gasPrice, hash, number, transactions } of blocks.toReversed()) {
+  for (const { events, gasPrice, hash, number, transactions } of blocks.toReversed()) {
     const mined = transactions.find(({ hash }) => hash === transactionHash)
     if (mined === undefined) continue
     return {
       blockNumber: numberToHex(number),
       blockHash: hash,
       transactionHash,
+      logs: events.filter(({ at }) => at.transaction === transactionHash).map(logJson),
       status: mined.error === undefined ? "0x1" : "0x0",
       gasUsed: numberToHex(mined.gasUsed),
       effectiveGasPrice: numberToHex(gasPrice)

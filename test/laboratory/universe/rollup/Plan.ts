@@ -3,7 +3,7 @@
  * that they meet. Times are in seconds from the start.
  */
 import { Schema } from "effect"
-import { between, Fault as NodeFault, lasting, providerFaults } from "../Plan.ts"
+import { between, Fault as NodeFault, lasting, providerFields } from "../Plan.ts"
 
 /** The fifth one runs only if a hand-over gives it the fourth one's seat. */
 export const validatorNames = ["validator-1", "validator-2", "validator-3", "validator-4", "validator-5"] as const
@@ -41,7 +41,7 @@ export const Fault = Schema.Union([
   Schema.TaggedUnion({
     Kill: some,
     /** The providers at these places of each party's list are faulty. */
-    Provider: { ...some, providers: Schema.Array(between(0, 2)), how: Schema.Literals(providerFaults) },
+    Provider: { ...some, providers: Schema.Array(between(0, 2)), ...providerFields },
     /** L1 makes blocks, and finalizes none. */
     NoFinality: lasting,
     /** No request reaches these validators' servers. */

@@ -2,7 +2,7 @@
 import { Array, Struct } from "effect"
 import { type SeededRandom, seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
 import { endOf, providerFaults } from "../Plan.ts"
-import { pick, someOf } from "../RandomPlan.ts"
+import { eventFor, pick, someOf } from "../RandomPlan.ts"
 import { type Fault, folderFiles, forgeries, joinFields, posterNames, proverNames, type RollupPlan, sourceFaults, validatorNames } from "./Plan.ts"
 
 /** Faults begin within so many seconds. */
@@ -41,8 +41,11 @@ const randomFault = (random: SeededRandom, _tag: Fault["_tag"], providers: numbe
   switch (_tag) {
     case "Kill":
       return { _tag, ...time, parties }
-    case "Provider":
-      return { _tag, ...time, parties, providers: someOf(random, providers), how: pick(random, providerFaults) }
+    case "Provider": {
+      const how = pick(random, [...providerFaults, "hidesLogs", "inventsLogs", "inventsLogs", "inventsLogs"])
+      const lasts = how === "hidesLogs" && random.chance(1, 4) ? 2 * 3_600 : time.lasts
+      return { _tag, at, lasts, parties, providers: someOf(random, providers), how, ...eventFor(random, how) }
+    }
     case "Reorg":
       return { _tag, at, depth: pick(random, [1, 2, 4, 8, 18]), keptPercent: pick(random, [0, 50, 50, 100]) }
     case "MempoolLost":

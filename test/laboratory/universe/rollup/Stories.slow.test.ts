@@ -112,4 +112,15 @@ test("two of four validators get a change of terms late: the poster names them b
   assert.match(log, /the new terms came late[^]*all is well/)
 })
 
+test("a provider invents reverts during a rollback, and the validators name it and follow only the true one", async () => {
+  const lie = { _tag: "Provider", at: 0, lasts: 900, parties: seats.before, providers: [0], how: "inventsLogs", event: "CheckpointsReverted" }
+  const faults = [lie, { _tag: "Kill", at: 0, lasts: 1, parties: ["poster-2"] }, { _tag: "Rollback", at: 20, lasts: 80, invalid: true }]
+  assert.match(await play({ faults, providers: 2 }), /validator-1 .*provider-0 fails: the contracts' state refutes its logs[^]*all is well/)
+})
+
+test("the validators' only provider hides its logs for 200 L1 blocks, and checkpoints then go on", async () => {
+  const log = await play({ faults: [{ _tag: "Provider", at: 30, lasts: 1_000, parties: seats.before, providers: [0], how: "hidesLogs" }] })
+  assert.match(log, /validator-1 .*confirms the logs again[^]*all is well/)
+})
+
 test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))

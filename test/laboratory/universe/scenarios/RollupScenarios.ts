@@ -20,9 +20,11 @@ const stranger = simulatedAccount(1)
 /** The vault holds one wei less than its events say (RW-7). */
 const vaultDiffers = (): Episode => ({
   quirks: (honest) => ({
-    balances: (block) => Effect.map(honest.balances(block), (vault) => ({ ...vault, balance: vault.balance - 1n }))
+    factsAt: (...asked) => Effect.map(honest.factsAt(...asked), (facts) => ({ ...facts, ether: facts.ether && facts.ether - 1n }))
   }),
   alarms: ["MoneyDiffers"],
+  // The node cannot tell a faulty vault from a faulty provider.
+  mayRaise: ["ProviderFailing"],
   within: 3
 })
 
@@ -46,7 +48,10 @@ const otherKeys = (): Episode => ({
 /** The validators name a successor (ST-10). */
 const successorNamed = ({ chain, node }: Stage): Episode => ({
   fault: Effect.forkScoped(Effect.delay(
-    chain.amend((state) => ({ state, effects: [{ _tag: "SuccessorNamed", successor: stranger, dueAt: 604_800n }] })),
+    chain.amend((state) => ({
+      state: { ...state, office: { ...state.office, named: { stateUpdate: stranger, systems: state.systems, dueAt: 604_800n } } },
+      effects: [{ _tag: "SuccessorNamed", successor: stranger, dueAt: 604_800n }]
+    })),
     "25 seconds"
   )),
   alarms: ["SuccessorNamed"],

@@ -120,14 +120,16 @@ const usedTurn: Scenario = Effect.fnUntraced(function*(stage) {
 const wrongBalances: Scenario = Effect.fnUntraced(function*(stage) {
   let wrongAnswers = 1
   stage.quirks = (honest) => ({
-    balances: (block) => Effect.map(honest.balances(block), (vault) => {
-      return wrongAnswers-- > 0 ? { ...vault, balance: vault.balance - 1n } : vault
+    factsAt: (...asked) => Effect.map(honest.factsAt(...asked), (facts) => {
+      return facts.ether !== undefined && wrongAnswers-- > 0 ? { ...facts, ether: facts.ether - 1n } : facts
     })
   })
   stage.allow()
   yield* stage.node.start
   yield* stage.during(60, "one wrong answer is no alarm", () => stage.node.alarms.length === 0)
   wrongAnswers = Infinity
+  // The node cannot tell a faulty vault from a faulty provider.
+  stage.allow("MoneyDiffers", "ProviderFailing")
   yield* stage.raises("MoneyDiffers", 0, 15 * 60)
   const audits = yield* record(stage.role(RewardAuditor).changes())
   yield* wait(60)

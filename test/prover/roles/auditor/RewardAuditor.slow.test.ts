@@ -11,7 +11,7 @@ import { L1, L1Unavailable } from "../../../../src/chains/l1/L1.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { connectRoles, startRoles } from "../../../../src/prover/node/ProverNode.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
-import { AuditorOptions, RewardAuditor } from "../../../../src/prover/roles/auditor/RewardAuditor.ts"
+import { RewardAuditor } from "../../../../src/prover/roles/auditor/RewardAuditor.ts"
 import * as MemoryTransport from "../../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 import { account, modelPorts } from "../model.ts"
@@ -37,11 +37,13 @@ const startBehind = Effect.fnUntraced(function*({ answers, balances = (truth) =>
   const between = L1.of({
     ...l1,
     events: (from, to) => Effect.map(l1.events(from, to), (events) => events.map(event)),
-    balances: (block) =>
+    factsAt: (block, question) =>
       Effect.gen(function*() {
         yield* Effect.sleep("2 seconds")
-        if (answers !== undefined && !(yield* Ref.get(answers))) return yield* new L1Unavailable({ operation: "balances", reason: "too many requests" })
-        return balances(yield* l1.balances(block))
+        if (answers !== undefined && !(yield* Ref.get(answers))) return yield* new L1Unavailable({ operation: "factsAt", reason: "too many requests" })
+        const facts = yield* l1.factsAt(block, question)
+        const { balance, ...vault } = balances({ ...facts.vault, balance: facts.ether ?? 0n })
+        return { ...facts, vault, ether: question.withEther ? balance : undefined }
       })
   })
   return yield* Effect.provideService(startRoles(), L1, between)
@@ -76,7 +78,8 @@ describe("RW-5, RW-7: the auditor", () => {
     virtual(`finds ${name}, where L1 takes two seconds to answer`, () =>
       Effect.gen(function*() {
         yield* startBehind(provider)
-        yield* pass(60)
+        // The view first reads the logs again.
+        yield* pass(150)
         const { compared, differences, own } = yield* report
         assert.isAbove(Number(own.credited), 0, "there is something to compare")
         assert.isTrue(compared)
@@ -93,11 +96,11 @@ describe("RW-5, RW-7: the auditor", () => {
       let [early, doubts] = [0, 0]
       const mining = L1.of({
         ...l1,
-        balances: Effect.fnUntraced(function*(block) {
-          if ((yield* chain.head).number > block.number) return yield* l1.balances(block)
+        factsAt: Effect.fnUntraced(function*(block, question) {
+          if ((yield* chain.head).number > block.number) return yield* l1.factsAt(block, question)
           // The question arrives just as the next block is made.
           yield* Stream.runHead(Stream.filter(chain.changes, ({ number }) => number > block.number))
-          const [right, next] = [yield* l1.balances(block), yield* l1.balances(yield* l1.latest)]
+          const [right, next] = [yield* l1.factsAt(block, question), yield* l1.factsAt(yield* l1.latest, question)]
           if (!Equal.equals(right, next)) early++
           return next
         })
@@ -107,7 +110,6 @@ describe("RW-5, RW-7: the auditor", () => {
       const logger = Logger.make(({ message }) => void (doubts += Number(String(message).includes("do not explain"))))
       yield* startRoles().pipe(
         Effect.provideService(L1, mining),
-        Effect.provideService(AuditorOptions, { ...yield* AuditorOptions, compareEvery: 1 }),
         Effect.provide(Logger.layer([logger]))
       )
       yield* pass(300)
@@ -133,13 +135,13 @@ describe("RW-5, RW-7: the auditor", () => {
       const answers = yield* Ref.make(true)
       const honest = yield* Ref.make(false)
       yield* startBehind({ answers, balances: (truth) => Ref.getUnsafe(honest) ? truth : { ...truth, balance: 0n } })
-      yield* pass(40)
+      yield* pass(120)
       assert.isTrue(yield* alarmed)
       yield* Ref.set(answers, false)
       yield* Ref.set(honest, true)
       yield* pass(40)
       const silent = yield* report
-      assert.deepStrictEqual([silent.compared, silent.differences], [false, []])
+      assert.deepStrictEqual([silent.compared, silent.differences.length], [false, 1])
       assert.include(silent.notCompared, "too many requests")
       assert.isTrue(yield* alarmed, "silence is no agreement")
       yield* Ref.set(answers, true)

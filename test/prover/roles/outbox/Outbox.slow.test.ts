@@ -62,7 +62,9 @@ const bringForward = Effect.fnUntraced(function*<E, R>(outbox: AnOutbox, isSo: E
 const stored = Effect.flatMap(Store, (store) => store.allOutgoing)
 const isFree = Effect.flatMap(Store, (store) => Effect.map(store.inFlight, Option.isNone))
 const spent = Effect.flatMap(Store, (store) => store.spendings(0))
-const amend = (change: (state: State) => State) => Effect.flatMap(ModelChain, (chain) => chain.amend((state) => ({ state: change(state), effects: [] })))
+/** Changes the contracts' state. The view believes no change without its events. */
+const amend = (change: (state: State) => State, effectsOf = () => []) =>
+  Effect.flatMap(ModelChain, (chain) => chain.amend((state) => ({ state: change(state), effects: effectsOf(change(state)) })))
 /** Hashes of what L1 has of this account in its blocks, with what they call. */
 const included = Effect.flatMap(
   ModelChain,
@@ -98,7 +100,7 @@ const calls: Readonly<Record<OutgoingKind, Effect.Effect<Call, never, Knobs | Mo
   }),
   redundant: Effect.gen(function*() {
     // Who alone is registered when checkpoints come holds every turn.
-    yield* amend((state) => Result.getOrThrow(execute(state, { kind: "join" }, account, { timestamp: 0n, baseFee: 0n }, () => false)).state)
+    yield* (yield* ModelChain).amend((state) => Result.getOrThrow(execute(state, { kind: "join" }, account, { timestamp: 0n, baseFee: 0n }, () => false)))
     yield* pass(30)
     const { events, settleForeign } = yield* Knobs
     yield* settleForeign(3)
@@ -123,7 +125,10 @@ const calls: Readonly<Record<OutgoingKind, Effect.Effect<Call, never, Knobs | Mo
   revert: Effect.gen(function*() {
     yield* pass(30)
     const around = yield* overdue
-    yield* amend((state) => ({ ...state, tip: { ...state.tip, revertAnnouncedAt: state.tip.updatedAt + 1n } }))
+    yield* amend(
+      (state) => ({ ...state, tip: { ...state.tip, revertAnnouncedAt: state.tip.updatedAt + 1n } }),
+      ({ tip }) => [{ _tag: "RevertAnnounced", tipNumber: tip.number, dueAt: tip.revertAnnouncedAt + 1n }]
+    )
     return { kind: "revert", ...around } as const
   }),
   claim: Effect.as(
@@ -132,7 +137,10 @@ const calls: Readonly<Record<OutgoingKind, Effect.Effect<Call, never, Knobs | Mo
       const credit = Wei.make(10n ** 16n)
       const owed = { credit, reputation: { amount: 0n, workedAt: 0n, updates: 0 } }
       return { ...state, vault: { ...state.vault, accounts: new Map(accounts).set(account, owed), balance: balance + credit } }
-    }),
+    }, () => [
+      { _tag: "Funded", by: account, amount: 10n ** 16n },
+      { _tag: "Credited", number: 1, account, kind: "leaf", amount: 10n ** 16n }
+    ]),
     { kind: "claim", account } as const
   ),
   flag: Effect.as(Effect.flatMap(Knobs, ({ standing }) => standing(1_000_000n, 3)), { kind: "flag" } as const)

@@ -1,0 +1,150 @@
+/**
+ * Compares a fold of the contracts' events with what the contracts store, both as of one L1 block.
+ *
+ * Few values confirm much. A checkpoint's id is the hash of its fields and of its parent's id, so the registry's head
+ * confirms all waiting checkpoints. The head's depth shows whether any earlier one is missing or invented.
+ *
+ * Example: a provider adds a revert to its logs. The fold then has generation 1, and the registry has 0. The finding is
+ * "the number of reverts is 0 in the contracts, and 1 by the logs".
+ */
+import type { BlockNumber } from "../../../domain/Amount.ts"
+import { compareBalances, compareEther, type Difference, explainDifference, type VaultBalances } from "../../../domain/contracts/Audit.ts"
+import { decayedMultiplier } from "../../../domain/fees/FeeSignal.ts"
+import { signalOne } from "../../../domain/Block.ts"
+import type { Checkpoint } from "../../../domain/Checkpoint.ts"
+import type { RollupState } from "../RollupState.ts"
+import type { ContractState } from "./ContractState.ts"
+
+type Compared = "tip" | "headId" | "generation" | "floor" | "revertDueAt" | "predecessors" | "successor" | "debts"
+
+/** What one request reads from the contracts. The optional values cost more, so they come only on demand. */
+export interface Facts extends Pick<ContractState, Compared> {
+  /** The number of checkpoints between genesis and the one that was asked for. */
+  readonly depth: number
+  readonly epoch: bigint
+  readonly proverCount: number
+  /** Ids of the deployment's proof systems for which the state update has a verifier (ST-11). */
+  readonly switchedOn: ReadonlyArray<number>
+  /** The provers' signal in the block's epoch (FM-3). */
+  readonly signal: { readonly epoch: bigint; readonly multiplier: bigint; readonly decay: number }
+  readonly vault: Omit<VaultBalances, "balance">
+  /** The ether that the vault holds. */
+  readonly ether?: bigint | undefined
+  readonly validatorKeys?: ReadonlyArray<string> | undefined
+  readonly provers?: ContractState["provers"] | undefined
+}
+
+export interface FactsQuestion {
+  /** The newest checkpoint by the logs. */
+  readonly head: ContractState["headId"] | undefined
+  readonly withEther: boolean
+  readonly withValidatorKeys: boolean
+  /** How many provers to list, if any. */
+  readonly provers: number | undefined
+}
+
+export interface Findings {
+  /** Differences that show the logs to be wrong, as sentences. */
+  readonly contradictions: ReadonlyArray<string>
+  /** Differences in the vault's balances. A fault of the vault would cause them, too. */
+  readonly balances: ReadonlyArray<Difference>
+  /** The checkpoints whose certificates are invalid. A fault of the registry would cause that, too. */
+  readonly uncertified: ReadonlyArray<BlockNumber>
+}
+
+export const noFindings: Findings = { contradictions: [], balances: [], uncertified: [] }
+
+export const isClean = ({ balances, contradictions, uncertified }: Findings): boolean => {
+  return contradictions.length + balances.length + uncertified.length === 0
+}
+
+/** The gravest finding, as a sentence. */
+export const explain = ({ balances, contradictions, uncertified }: Findings): string =>
+  contradictions[0] ?? balances.map(explainDifference)[0] ?? `the certificate of checkpoint ${uncertified[0]} is invalid`
+
+type Row = readonly [subject: string, stored: unknown, logged: unknown]
+
+const isLinked = (chain: ReadonlyArray<Checkpoint>): boolean => {
+  return chain.every(({ parent }, i) => i === 0 || parent === chain[i - 1]!.id)
+}
+
+const isRising = (numbers: ReadonlyArray<number>): boolean => {
+  return numbers.every((number, i) => i === 0 || number > numbers[i - 1]!)
+}
+
+/** What holds for every fold of true and complete logs. */
+const inconsistenciesOf = ({ behind, beyond, tip, updates }: RollupState): ReadonlyArray<string> => {
+  if (tip === null || behind === null) return ["the logs lack the deployment"]
+  const waiting = beyond.map(({ checkpoint }) => checkpoint)
+  const settled = updates.map(({ event }) => event.to.number)
+  const isAroundTip = behind.number <= tip.number && tip.number < (waiting[0]?.number ?? Infinity)
+  const isChain = isAroundTip && isLinked([behind, ...waiting])
+  return [
+    ...isChain ? [] : ["the checkpoints in the logs form no chain through the tip"],
+    ...isRising([...settled, tip.number + 1]) ? [] : ["the updates in the logs do not lead to the tip"]
+  ]
+}
+
+const multiplierBy = ({ raise }: RollupState, { decay, epoch }: Facts["signal"]): bigint | string => {
+  if (raise === null) return signalOne
+  if (raise.epoch > epoch) return "raised in the future"
+  return decayedMultiplier(raise.multiplier, epoch - raise.epoch - 1n, decay)
+}
+
+const successorText = (successor: RollupState["successor"]): string => {
+  return successor === null ? "none" : `${successor.contract} from ${successor.dueAt} on`
+}
+
+const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
+  const { behind, beyond, counts, provers, tip } = state
+  const validators = state.validators.at(-1)
+  const revert = state.reverts.at(-1)?.event
+  return [
+    ["the number of reverts", facts.generation, state.generation],
+    ["the number of reverts", facts.generation, counts.reverts],
+    ["the tip at the last revert", facts.floor, revert?.tip ?? facts.floor],
+    ["the newest checkpoint", facts.headId, (beyond.at(-1)?.checkpoint ?? behind)?.id],
+    ["the number of checkpoints", facts.depth, counts.checkpoints - counts.dead],
+    ["the tip", `${facts.tip.number} (${facts.tip.hash})`, `${tip?.number} (${tip?.hash})`],
+    ["the validators' epoch", facts.epoch, validators?.epoch],
+    ["the time of the announced revert", facts.revertDueAt ?? "none", state.revertDueAt ?? "none"],
+    ["the successor", successorText(facts.successor), successorText(state.successor)],
+    ["the number of upgrades", facts.predecessors, state.predecessors],
+    ["the vault's debt in wei", facts.debts, state.books.debts],
+    ["the number of provers", facts.proverCount, provers.length],
+    ["the provers' multiplier", facts.signal.multiplier, multiplierBy(state, facts.signal)]
+  ]
+}
+
+const isSameList = (stored: ReadonlyArray<string> | undefined, logged: ReadonlyArray<string> = []): boolean =>
+  stored === undefined || stored.join() === logged.join()
+
+/** A successor may lack a verifier from the start, and no event says so. So only earlier facts show a switch-off. */
+const hasTrueSwitchOffs = ({ switchedOff }: RollupState, facts: Facts, earlier: Facts | undefined): boolean => {
+  const wereOn = earlier?.predecessors === facts.predecessors ? earlier.switchedOn : []
+  return [...switchedOff, ...wereOn].every((id) => switchedOff.includes(id) !== facts.switchedOn.includes(id))
+}
+
+const contradictionsOf = (state: RollupState, facts: Facts, earlier: Facts | undefined): ReadonlyArray<string> => {
+  const differing = rowsOf(state, facts).filter(([, stored, logged]) => stored !== logged)
+  const keys = state.validators.at(-1)?.publicKeys
+  return [
+    ...differing.map(([what, stored, logged]) => `${what} is ${stored} in the contracts, and ${logged} by the logs`),
+    ...isSameList(facts.validatorKeys, keys) ? [] : ["the registry has other validators than the logs"],
+    ...isSameList(facts.provers, state.provers) ? [] : ["the registry has other provers than the logs"],
+    ...hasTrueSwitchOffs(state, facts, earlier) ? [] : ["other verifiers are switched off than the logs say"],
+    ...inconsistenciesOf(state)
+  ]
+}
+
+/** Without facts, it finds only a missing deployment. Certificates are verified elsewhere. */
+export const findingsOf = (state: RollupState, facts: Facts | undefined, earlier?: Facts): Findings => {
+  if (state.tip === null) return { ...noFindings, contradictions: inconsistenciesOf(state) }
+  if (facts === undefined) return noFindings
+  const { books, own } = state
+  const balances = [
+    ...compareBalances(books, own.credited - own.claimed, facts.vault),
+    ...facts.ether === undefined ? [] : compareEther(books, facts.ether)
+  ]
+  return { contradictions: contradictionsOf(state, facts, earlier), balances, uncertified: [] }
+}

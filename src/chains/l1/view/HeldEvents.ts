@@ -1,0 +1,37 @@
+/**
+ * Keeps the checkpoints and validator sets of a reading from their listener until that reading is confirmed. A view
+ * forgets those that are settled, and a validator needs them all.
+ */
+import type { L1Event } from "../Events.ts"
+import type { EventBlock } from "./RecentBlocks.ts"
+import type { Reading } from "./ViewCheck.ts"
+
+const certifying = (blocks: ReadonlyArray<EventBlock>): ReadonlyArray<L1Event> =>
+  blocks
+    .flatMap(({ events }) => events)
+    .filter(({ _tag }) => _tag === "CheckpointRegistered" || _tag === "ValidatorSetChanged")
+
+export class HeldEvents {
+  readonly #listener: (event: L1Event) => void
+  readonly #released = new WeakSet<L1Event>()
+  /** Those of final blocks, which a reading no longer lists. */
+  #final: ReadonlyArray<L1Event> = []
+
+  constructor(listener: (event: L1Event) => void) {
+    this.#listener = listener
+  }
+
+  addFinal(blocks: ReadonlyArray<EventBlock>): void {
+    this.#final = this.#final.concat(certifying(blocks))
+  }
+
+  /** Passes on what a reading has up to an L1 block. */
+  release({ base, recent }: Reading, upTo: number): void {
+    const final = this.#final.filter(({ at }) => at.block <= base.upTo)
+    this.#final = this.#final.slice(final.length)
+    for (const event of [...final, ...certifying(recent.filter(({ number }) => number <= upTo))]) {
+      if (!this.#released.has(event)) this.#listener(event)
+      this.#released.add(event)
+    }
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Decides what becomes of a reading of the logs, by comparing it with the contracts' state.
+ *
+ * A difference does not show at once that the logs are wrong. A provider may not have indexed its newest blocks, and
+ * anvil answers from the next block's state while it mines. So after a difference, the check also compares a block that
+ * is a few blocks older. If that one agrees, it is the newest block that can be believed. If not, the logs are refuted.
+ */
+import { Duration, Effect, Option } from "effect"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import type { L1, L1Block, L1Unavailable } from "../L1.ts"
+import type { RollupState } from "../RollupState.ts"
+import type { Uncertified } from "./Certificates.ts"
+import { type Facts, type Findings, findingsOf, isClean } from "./Findings.ts"
+import type { History } from "./Follower.ts"
+
+/** The fold of the logs up to the newest L1 block. */
+export interface Reading extends History<RollupState> {
+  readonly state: RollupState
+  readonly block: L1Block
+}
+
+/** A state as of a block, and how it differs from the contracts. */
+export interface Compared {
+  readonly state: RollupState
+  readonly block: L1Block
+  readonly findings: Findings
+}
+
+export interface Verdict {
+  readonly newest: Compared
+  /** An older block, if the newest one differs. */
+  readonly older?: Compared | undefined
+  /** Whether the difference is too old to be one of late logs. */
+  readonly isRefuted: boolean
+}
+
+/** Providers count requests. So a state without new events is compared only after so many blocks, or as many slots. */
+const comparedEvery = 32
+
+export const comparedWithin: Duration.Duration = Duration.seconds(12 * comparedEvery)
+
+/** Logs may be so many blocks late. */
+const lateBlocks = 4
+
+/**
+ * How many milliseconds a difference must last: if the older block differs too, and otherwise. While no new block
+ * comes, the follower reads the newest ones again after 20 and after 40 seconds.
+ */
+const patience = { withOlder: 5_000, alone: 45_000 }
+
+const stateAt = ({ base, recent }: Reading, block: number): RollupState | undefined =>
+  block < base.upTo ? undefined : (recent.findLast(({ number }) => number <= block) ?? base).state
+
+export class ViewCheck {
+  readonly #l1: L1["Service"]
+  readonly #uncertified: Uncertified
+  /** The last state that agreed. */
+  #agreed: RollupState | undefined
+  /** The last facts that the logs did not contradict. */
+  #facts: Facts | undefined
+  /** The last block at which the vault's ether agreed, too, and when that was. */
+  #full: { readonly block: number; readonly at: number } | undefined
+  /** Since when the newest block differs, unless a later one has shown that its logs were only late. */
+  #dispute: { readonly since: number; readonly hash: string } | undefined
+
+  constructor(l1: L1["Service"], uncertified: Uncertified) {
+    this.#l1 = l1
+    this.#uncertified = uncertified
+  }
+
+  /** Whether a reading has no events that the last comparison lacked. */
+  isUnchanged({ state }: Reading): boolean {
+    return state === this.#agreed && this.#dispute === undefined
+  }
+
+  /** Whether it is time to look for events that the logs lack. */
+  isDue({ block }: Reading): Effect.Effect<boolean> {
+    return Effect.map(uptime, (now) => {
+      if (this.#full === undefined || this.#dispute !== undefined) return true
+      const blocks = Math.abs(block.number - this.#full.block)
+      return blocks >= comparedEvery || now - this.#full.at >= Duration.toMillis(comparedWithin)
+    })
+  }
+
+  readonly judge = (reading: Reading): Effect.Effect<Verdict, L1Unavailable> =>
+    Effect.gen({ self: this }, function*() {
+      const { block, state } = reading
+      const isFull = yield* this.isDue(reading)
+      const newest = yield* this.#compare(state, block, isFull)
+      const now = yield* uptime
+      if (isClean(newest.findings)) {
+        this.#agreed = state
+        this.#dispute = undefined
+        if (isFull) this.#full = { block: block.number, at: now }
+        return { newest, isRefuted: false }
+      }
+      const older = yield* this.#compareOlder(reading)
+      const isOlderClean = older !== undefined && isClean(older.findings)
+      const isNew = this.#dispute === undefined || (isOlderClean && this.#dispute.hash !== block.hash)
+      if (isNew) this.#dispute = { since: now, hash: block.hash }
+      const wait = older === undefined || isOlderClean ? patience.alone : patience.withOlder
+      const hasLasted = now - this.#dispute!.since >= wait
+      return { newest, older, isRefuted: hasLasted && (yield* this.#isOnChain(block)) }
+    })
+
+  /** L1 is asked by block number. After a reorganisation, its answer is about another block. */
+  #isOnChain({ hash, number }: L1Block): Effect.Effect<boolean, L1Unavailable> {
+    return Effect.map(this.#l1.block(number), Option.exists((block) => block.hash === hash))
+  }
+
+  /** Logs that are only late are complete up to the newest one. So that block is tried first. */
+  #compareOlder(reading: Reading): Effect.Effect<Compared | undefined> {
+    return Effect.gen({ self: this }, function*() {
+      const { block, recent } = reading
+      const oldest = block.number - lateBlocks
+      const withLogs = recent.findLast(({ events, number }) => events.length > 0 && number < block.number)
+      const logged = withLogs?.number ?? oldest
+      const first = logged > oldest ? yield* this.#compareAt(reading, logged) : undefined
+      return first !== undefined && isClean(first.findings) ? first : yield* this.#compareAt(reading, oldest)
+    })
+  }
+
+  #compareAt(reading: Reading, number: number): Effect.Effect<Compared | undefined> {
+    const state = stateAt(reading, number)
+    if (state === undefined || state.tip === null) return Effect.undefined
+    return this.#l1.block(number).pipe(
+      Effect.flatMap(Effect.fromOption),
+      Effect.flatMap((block) => this.#compare(state, block, true)),
+      Effect.orElseSucceed(() => undefined)
+    )
+  }
+
+  #compare(state: RollupState, block: L1Block, isFull: boolean): Effect.Effect<Compared, L1Unavailable> {
+    return Effect.gen({ self: this }, function*() {
+      const facts = yield* this.#l1.factsAt?.(block, {
+        head: (state.beyond.at(-1)?.checkpoint ?? state.behind)?.id,
+        withEther: isFull,
+        withValidatorKeys: state.validators.at(-1) !== this.#agreed?.validators.at(-1),
+        provers: isFull || state.provers.join() !== this.#agreed?.provers.join() ? state.provers.length : undefined
+      }) ?? Effect.undefined
+      const findings = findingsOf(state, facts, this.#facts)
+      if (findings.contradictions.length === 0) this.#facts = facts
+      const uncertified = findings.contradictions.length > 0 ? [] : yield* this.#uncertified(state)
+      return { state, block, findings: { ...findings, uncertified } }
+    })
+  }
+}
