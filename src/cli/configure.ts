@@ -15,7 +15,7 @@ import { decodeConfiguration, documentOf } from "../platform/config/Configuratio
 import { readKeyFolder, readSystem } from "../proofs/KeyFolder.ts"
 import { answerWithin } from "../prover/checks/Check.ts"
 import { likelyMistakes } from "../rollup/config/Mistakes.ts"
-import { decodeDraft, readValidatorFile } from "../rollup/config/RollupFile.ts"
+import { decodeDraft, readValidatorFile } from "../rollup/config/readRollupFile.ts"
 import { reviewSource, sourceWarning } from "../rollup/deploy/SourceReview.ts"
 import { openSource } from "../rollup/sources/openSource.ts"
 import { recogniseSource } from "../rollup/sources/recogniseSource.ts"

@@ -4,7 +4,7 @@
 import { gwei } from "../domain/Ether.ts"
 import { explainLiveness, keepsPace, type LivenessTerms, liveUpTo, paysUpTo } from "../domain/fees/Liveness.ts"
 import { counted } from "../platform/monitor/Health.ts"
-import type { Fact } from "../rollup/deploy/MarketSummary.ts"
+import type { Fact } from "../rollup/config/Fact.ts"
 import type { Preview } from "../rollup/deploy/Preview.ts"
 import { table } from "./output.ts"
 

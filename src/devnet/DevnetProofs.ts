@@ -3,7 +3,7 @@
  */
 import { Array, Effect, Schema } from "effect"
 import { resolve } from "node:path"
-import { readVerifierCode } from "../rollup/deploy/VerifierCode.ts"
+import { readVerifierCode } from "../rollup/creation/VerifierCode.ts"
 import { makeBlockCheck } from "../proofs/BlockCheck.ts"
 import { BarretenbergFailed } from "../proofs/honk/Barretenberg.ts"
 import { bbMissing, findBbBinary } from "../proofs/honk/BbBinary.ts"

@@ -14,7 +14,7 @@ export interface SystemLimits {
 
 /**
  * With UltraHonk, the rewards and not the proof limit how many blocks L1 can settle in one transaction. A deployment's
- * market rules follow from these limits, so a change needs a new edition in `rollup/Defaults.ts`.
+ * market rules follow from these limits, so a change needs a new edition in `rollup/config/Defaults.ts`.
  */
 export const builtInSystems: Readonly<Record<"groth16" | "ultrahonk", SystemLimits>> = {
   groth16: { id: "groth16", merges: false, maxBlocks: 64 },

@@ -6,7 +6,7 @@ import { l1ChainId } from "../../src/devnet/DevnetConfig.ts"
 import type { HexBytes } from "../../src/domain/Hash.ts"
 import { ultraHonkVerifierAbi } from "../../src/chains/l1/contracts/abi.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
-import { readVerifierCode } from "../../src/rollup/deploy/VerifierCode.ts"
+import { readVerifierCode } from "../../src/rollup/creation/VerifierCode.ts"
 import { ProofSystem, type Submission } from "../../src/proofs/ProofSystem.ts"
 
 /** Deploys the verifier. Returns whether it accepts an update: it returns false or reverts if not. */

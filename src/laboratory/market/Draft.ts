@@ -8,10 +8,11 @@ import { Effect, type Option, Record, Schema } from "effect"
 import { defaulting } from "../../domain/Defaulting.ts"
 import { complete, objectWith, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { type ConfigurationUnusable, decodeDocument, type Document } from "../../platform/config/ConfigurationFile.ts"
-import { type Edition, withDefaults } from "../../rollup/Defaults.ts"
+import { type Edition, withDefaults } from "../../rollup/config/Defaults.ts"
 import { refuseDoubleRefund } from "../../rollup/config/MarketChecks.ts"
-import { RollupFile, statedIn, UpdateSize, usualUpdateSize } from "../../rollup/config/RollupFile.ts"
-import { RollupTerms } from "../../rollup/RollupTerms.ts"
+import { RollupFile, UpdateSize, usualUpdateSize } from "../../rollup/config/RollupFile.ts"
+import { statedIn } from "../../rollup/config/readRollupFile.ts"
+import { RollupTerms } from "../../rollup/config/RollupTerms.ts"
 
 /** The fields that do not concern the market may be missing or unfinished. */
 const Fields = Schema.Struct({

@@ -4,7 +4,7 @@
 import { Array, Duration, Effect, Schema } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
-import type { RollupTerms } from "../../rollup/RollupTerms.ts"
+import type { RollupTerms } from "../../rollup/config/RollupTerms.ts"
 import type { Outcome } from "./Books.ts"
 import { marketOf, neededPrice, type Setting } from "./Market.ts"
 import type { PlayerName } from "./Players.ts"

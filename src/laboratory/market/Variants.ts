@@ -3,10 +3,10 @@
  */
 import { Struct } from "effect"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { newParameters } from "../../rollup/Defaults.ts"
+import { newParameters } from "../../rollup/config/Defaults.ts"
 import { type MarketSection, withMarketDefaults } from "../../rollup/config/MarketTerms.ts"
 import { usualUpdateSize } from "../../rollup/config/RollupFile.ts"
-import type { RollupTerms } from "../../rollup/RollupTerms.ts"
+import type { RollupTerms } from "../../rollup/config/RollupTerms.ts"
 
 /** The parameters whose defaults depend on the section `market`. */
 const dependent = ["submissionGas", "signalEpoch", "signalDecay", "shares"] as const

@@ -12,8 +12,8 @@ import { defaultConfirmations, type JoinFile, readJoinFile } from "../../chains/
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { refuseChangedMarket } from "./MarketChecks.ts"
 import { openRollupAccount } from "./RollupAccount.ts"
-import { readRollupFile } from "./RollupFile.ts"
-import { advanceOf } from "../RollupTerms.ts"
+import { readRollupFile } from "./readRollupFile.ts"
+import { advanceOf } from "./RollupTerms.ts"
 
 /** The account's highest fee per gas, if checkpoints need more than the usual one at the market's highest base fee. */
 const raisedFeeLimit = ({ rollup: { blockTime, parameters, settlementGas }, settling }: JoinFile): bigint | undefined => {

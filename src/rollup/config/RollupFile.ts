@@ -1,8 +1,7 @@
 /**
  * The file behind `lignum deploy --config FILE`: what a rollup's team decides about its rollup.
  */
-import { Duration, Effect, Schema, SchemaTransformation, Struct } from "effect"
-import { resolve } from "node:path"
+import { Duration, Schema, SchemaTransformation } from "effect"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../domain/Amount.ts"
 import { Header, noInbox, rootsFitHashing, signalOne } from "../../domain/Block.ts"
 import { defaulting } from "../../domain/Defaulting.ts"
@@ -13,19 +12,10 @@ import { maxValidators, ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { RewardShares } from "../../domain/contracts/Rewards.ts"
 import { HttpUrl, HttpUrls, LedgerConfig } from "../../chains/JoinFile.ts"
-import { urlsOf } from "../../chains/l1/Providers.ts"
-import { genesisBatch } from "../../domain/source/Batch.ts"
-import { WithBootstrap } from "../../chains/Multiaddress.ts"
-import { l1Variable } from "../../chains/UrlsVariable.ts"
-import { complete, field, valueAt } from "../../platform/config/ConfigurationFields.ts"
-import { ConfigurationUnusable, decodeDocument, type Document, readConfigurationFile, readDocument } from "../../platform/config/ConfigurationFile.ts"
-import { isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
-import { expandPath } from "../../platform/config/TypedPath.ts"
-import { defaultsBeside, type Edition, newParameters, withDefaults } from "../Defaults.ts"
-import { derivedFields } from "./DerivedSizes.ts"
-import { refuseDoubleRefund } from "./MarketChecks.ts"
+import { field } from "../../platform/config/ConfigurationFields.ts"
+import { newParameters } from "./Defaults.ts"
 import { MarketSection } from "./MarketTerms.ts"
-import { findStart, SourceSection } from "../sources/SourceSection.ts"
+import { SourceSection } from "../sources/SourceSection.ts"
 
 const { fields } = ProtocolParameters
 
@@ -336,114 +326,7 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   )
 }) {}
 
-/** The variable does not override the file, because a prover on the same machine may have set it for itself. */
-const withL1Url = Effect.fnUntraced(function*(document: Document) {
-  const url = valueAt(statedIn(document), "l1.url") === undefined ? yield* l1Variable : undefined
-  return url === undefined ? document : { ...document, json: complete(document.json, { l1: { url: urlsOf(url) } }) }
-})
-
-export const readValidatorFile = (name: string, folder: string) => {
-  const writer = `lignum validator create --key-file validator.key > ${name}`
-  return readConfigurationFile(Validator, resolve(folder, expandPath(name, folder)), writer)
-}
-
-const withValidators = Effect.fnUntraced(function*(stated: Document) {
-  const document = yield* withL1Url(stated)
-  const { folder, json } = document
-  if (!isObject(json) || json["validators"] === undefined) return document
-  const readValidator = (entry: unknown) => typeof entry === "string" ? readValidatorFile(entry, folder) : Effect.succeed(entry)
-  return { ...document, json: { ...json, validators: yield* Effect.forEach([json["validators"]].flat(), readValidator) } }
-})
-
-/** Reads a rollup's configuration with the content of its validators' files in the place of their names. */
-export const readRollupDocument = (path: string) => Effect.flatMap(readDocument(path), withValidators)
-
-/** The fields that a configuration states, in their strict form. People may write "parameters.bond" as one name. */
-export const statedIn = ({ folder, json }: Document): unknown => rewriteJson(RollupFile.ast, json, folder).json
-
-const WithSource = Schema.Struct({ ...RollupFile.fields, source: SourceSection, genesis: Schema.optionalKey(Schema.Unknown) })
-
-/** What a file states that does not go with a source. */
-const conflictWithSource = ({ genesis, price, validators }: typeof WithSource.Type): string | undefined => {
-  if (genesis !== undefined) return "remove `genesis`, because it follows from the `source`. `source.height` chooses the block"
-  if (price.backlog) return "remove `price.backlog`: it depends on L1's newest block, on which a source's validators do not agree"
-  const nameless = validators.findIndex(({ url }) => url === undefined)
-  const urls = validators.map(({ url }) => url && new URL(url).href.replace(/\/+$/, ""))
-  const doubled = urls.findIndex((url, i) => url !== undefined && urls.indexOf(url) < i)
-  if (doubled >= 0) return `\`validators[${doubled}]\` has the \`url\` of another one. A server signs with one key, so give each its own`
-  if (nameless < 0) return undefined
-  return `\`validators[${nameless}]\` has no \`url\`, at which \`lignum post\` could ask for its signatures. ` +
-    "Write its entry again with `lignum validator create --key-file FILE --url URL`, which keeps the key"
-}
-
-/** Decodes a file with a source, and adds the block at which the rollup starts. */
-const decodeWithSource = Effect.fnUntraced(function*(document: Document, node: string | undefined) {
-  const file = yield* decodeDocument(WithSource, document)
-  const reason = conflictWithSource(file)
-  if (reason !== undefined) return yield* new ConfigurationUnusable({ path: document.name, reason })
-  const start = yield* findStart(document, file.source, node)
-  return new RollupFile({ ...file, source: { ...file.source, start }, genesis: genesisBatch(start, file.price.floor).header })
-})
-
-const decodeRollup = Effect.fnUntraced(function*(document: Document, node?: string) {
-  const hasSource = valueAt(statedIn(document), "source") !== undefined
-  const file = yield* hasSource ? decodeWithSource(document, node) : decodeDocument(RollupFile, document)
-  const isStated = valueAt(statedIn(document), "parameters.submissionGas") !== undefined
-  yield* refuseDoubleRefund(document, file, isStated ? file.parameters.submissionGas : 0)
-  return file
-})
-
-/** Reads a rollup's configuration, and the files of its validators. */
-export const readRollupFile = Effect.fnUntraced(function*(path: string) {
-  const document = yield* withSizes(yield* readRollupDocument(path))
-  return withDefaults(yield* defaultsBeside(path), yield* decodeRollup(document), statedIn(document))
-})
-
 /** A size of updates that nodes can follow. */
 export const UpdateSize = Schema.Struct({ blocksPerUpdate: natural, maxBlocks: natural }).check(
   Schema.makeFilter(({ blocksPerUpdate, maxBlocks }) => blocksPerUpdate <= maxBlocks || "a `blocksPerUpdate` of at most `maxBlocks`")
 )
-
-const Unsized = Schema.Struct({
-  ...Struct.pick(RollupFile.fields, ["market", "parameters", "price", "settleWithin"]),
-  source: SourceSection,
-  proofSystems: Schema.optionalKey(RollupFile.fields.proofSystems),
-  blockGas: Schema.optionalKey(RollupFile.fields.blockGas),
-  blockTime: Schema.optionalKey(RollupFile.fields.blockTime),
-  checkpointInterval: Schema.optionalKey(RollupFile.fields.checkpointInterval),
-  settling: Schema.optionalKey(UpdateSize)
-})
-
-/** Adds the source's traffic, if a node shows it, and the sizes that follow from `settleWithin`. */
-export const withSizes = Effect.fnUntraced(function*(document: Document, node?: string) {
-  const stated = statedIn(document)
-  const hasWait = valueAt(stated, "settleWithin") !== undefined
-  if (valueAt(stated, "source") === undefined) {
-    const reason = node === undefined
-      ? "`settleWithin` needs a `source`. With a sequencer, state `blockGas`, `blockTime` and `checkpointInterval`"
-      : `--source needs the kind of the chain in this file, as in "source": { "kind": "evm" }`
-    return hasWait || node !== undefined ? yield* new ConfigurationUnusable({ path: document.name, reason }) : document
-  }
-  if (!hasWait && node === undefined) return document
-  const file = yield* decodeDocument(Unsized, document, "ignore")
-  return { ...document, json: complete(document.json, yield* derivedFields(document, file, node)) }
-})
-
-/** The values that only provers use. A mistake in them stops a deployment, but not the sequencer of a deployed rollup. */
-const ForProvers = Schema.Struct({
-  ...WithBootstrap.fields,
-  settling: Schema.optionalKey(UpdateSize)
-})
-
-/** Decodes a configuration that is not in a file yet. */
-export const decodeDraft = Effect.fnUntraced(function*(draft: Document, node: string) {
-  return yield* decodeRollup(yield* withSizes(yield* withValidators(draft), node), node)
-})
-
-/** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */
-export const readRollupFileToPublish = Effect.fnUntraced(function*(path: string, edition: Edition, node?: string) {
-  const document = yield* withSizes(yield* readRollupDocument(path), node)
-  const file = yield* decodeRollup(document, node)
-  yield* decodeDocument(ForProvers, document, "ignore")
-  return withDefaults(edition, file, statedIn(document))
-})

@@ -4,7 +4,7 @@
 import { deriveSizes, type Forecast, forecast, largestBatch, provingTime, room, shortestWait, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
 import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
-import type { Fact } from "../deploy/MarketSummary.ts"
+import type { Fact } from "./Fact.ts"
 
 export interface SizingReview {
   readonly usual: Forecast

@@ -8,7 +8,7 @@ import { assumedSpeed, type ProofSpeed, type Sizes, type Workload } from "../../
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { proofTimesOf, readCommandManifest } from "../../proofs/command/CommandManifest.ts"
-import type { RollupTerms } from "../RollupTerms.ts"
+import type { RollupTerms } from "./RollupTerms.ts"
 import type { StatedTraffic } from "../sources/SourceSection.ts"
 import type { Wishes } from "./SizingReview.ts"
 

@@ -10,8 +10,9 @@ import { type Deployment, readDeployment, writeDeployment } from "../../chains/l
 import type { L1Client } from "../../chains/l1/L1Client.ts"
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readDeployedRollup } from "../config/DeployedRollup.ts"
-import { checkDeployed, type Deployable, joinFileOf, readDeployable } from "../deploy/DeployRollup.ts"
-import { readRollupFile } from "../config/RollupFile.ts"
+import { checkDeployed, joinFileOf } from "../deploy/DeployRollup.ts"
+import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
+import { readRollupFile } from "../config/readRollupFile.ts"
 import { type DecisionOf, type DecisionRefused, keysOf, refuse } from "./Proposal.ts"
 import type { Sender } from "./Sending.ts"
 

@@ -13,32 +13,30 @@ import { ether } from "../../domain/Ether.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { Address, Bytes32, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { rehearse } from "./Rehearsal.ts"
-import { carryOut, type DeployOptions, expectChain, planDeployment, startDeployment } from "./Deploy.ts"
+import { carryOut, expectChain, planDeployment, startDeployment } from "../creation/Deploy.ts"
 import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Expected, findProblem, otherValidators, type Requirement, successorParameters, woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { readLine, verifierIn } from "../../chains/l1/contracts/Successors.ts"
 import { readValidators } from "../sequencer/Certification.ts"
 import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import { defaultConfirmations, JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
+import { JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
-import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
-import { openRollupAccount } from "../config/RollupAccount.ts"
-import { markOf } from "../Defaults.ts"
+import { markOf } from "../config/Defaults.ts"
 import { KnownSizes } from "../config/DerivedSizes.ts"
 import { refuseChangedMarket } from "../config/MarketChecks.ts"
 import type { Refund } from "../refund/Refunds.ts"
-import { changedGas, keptRules, refundsOf, withRefunds, withRules } from "../refund/RollupRefunds.ts"
-import { advanceOf, reserveOf, rollupConfigOf } from "../RollupTerms.ts"
+import { changedGas, keptRules, refundsOf, withRefunds, withRules } from "./RollupRefunds.ts"
+import { advanceOf, reserveOf, rollupConfigOf } from "../config/RollupTerms.ts"
 import { KnownStart } from "../sources/SourceSection.ts"
 import { refuseOtherLedger, sourceFieldsOf } from "./SourceTerms.ts"
-import { configuredDeployment, readRollup } from "./ConfiguredRollup.ts"
+import { configuredDeployment } from "./ConfiguredRollup.ts"
+import { type Deployable, readDeployable } from "./Deployable.ts"
 import { sourcesOf, writeExplorerFiles } from "./ExplorerFiles.ts"
 import { showPreview } from "./Preview.ts"
 import { fillReserve, fillSettlementFund } from "../../chains/l1/account/Registration.ts"
 import { l1Reader, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
-import type { Payer } from "../../chains/l1/account/Payer.ts"
 import { rereading } from "../../chains/l1/account/TxManager.ts"
 import { withAccountLock } from "../../chains/l1/account/AccountLock.ts"
 import { reviewSource } from "./SourceReview.ts"
@@ -81,21 +79,6 @@ export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("
       `${cure} the configuration, or move this file away to deploy another rollup.`
   }
 }
-
-/** Reads a configuration and the deployer's key. */
-export const readDeployable = Effect.fnUntraced(function*(path: string, node?: string, opened?: Payer) {
-  const rollup = yield* readRollup(path, undefined, node)
-  const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : defaultConfirmations, url } = rollup.file.l1
-  const options = {
-    ...rollup.contracts,
-    url,
-    chainId,
-    confirmations,
-    ...opened ?? (yield* openRollupAccount(rollup.file, rollup.at))
-  } satisfies DeployOptions
-  return { ...rollup, node, options, path }
-})
-export type Deployable = Effect.Success<ReturnType<typeof readDeployable>>
 
 /** What all provers of the rollup have in common. */
 export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFile => {

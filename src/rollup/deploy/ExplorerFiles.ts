@@ -5,8 +5,8 @@ import { Effect, FileSystem } from "effect"
 import { join } from "node:path"
 import { compilerVersion, type ContractSource, sourcesOfBuild } from "../../chains/l1/contracts/ContractBuild.ts"
 import { writeJson } from "../../platform/config/ConfigurationFile.ts"
-import type { Creation } from "./ContractCreation.ts"
-import type { DeployOptions } from "./Deploy.ts"
+import type { Creation } from "../creation/ContractCreation.ts"
+import type { DeployOptions } from "../creation/Deploy.ts"
 
 export type CreatedContract = Pick<Creation, "address" | "data" | "name">
 

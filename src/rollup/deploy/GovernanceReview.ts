@@ -6,7 +6,7 @@ import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import * as Governance from "../../chains/l1/contracts/Governance.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { toAddress } from "../../domain/Hash.ts"
-import type { Deployable } from "./DeployRollup.ts"
+import type { Deployable } from "./Deployable.ts"
 import type { Preview } from "./Preview.ts"
 
 type Reviewed = Pick<Preview, "facts" | "warnings">

@@ -9,8 +9,9 @@ import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { settlementCost } from "../../domain/fees/SettlementCost.ts"
 import { day } from "../../domain/outbox/Budget.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
+import type { Fact } from "../config/Fact.ts"
 import type { Refund } from "../refund/Refunds.ts"
-import { rollupConfigOf, type RollupTerms } from "../RollupTerms.ts"
+import { rollupConfigOf, type RollupTerms } from "../config/RollupTerms.ts"
 import type { CreationCost } from "./Rehearsal.ts"
 
 export const withoutMarket = {
@@ -19,9 +20,6 @@ export const withoutMarket = {
   cure: `The section "market": { "highestBaseFee": "100 gwei" } adds a fund, but only before the deployment: ` +
     "see docs/rollup/deployment.md"
 } as const
-
-/** A row of a table. */
-export type Fact = readonly [name: string, value: string, note: string]
 
 const count = (value: number | bigint): string => value.toLocaleString("en")
 const inMinutes = (seconds: number): string => seconds < 6 ? `${seconds} s` : `${Number((seconds / 60).toFixed(1))} min`

@@ -5,7 +5,7 @@ import { Duration } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ether, gwei } from "../../domain/Ether.ts"
 import { fullUpdateCost } from "../../domain/fees/MarketSizing.ts"
-import { advanceOf, type RollupTerms } from "../RollupTerms.ts"
+import { advanceOf, type RollupTerms } from "../config/RollupTerms.ts"
 
 /** Ethereum's median base fee in the week from 2 March 2024. */
 export const expensiveWeek: bigint = 60n * 10n ** 9n

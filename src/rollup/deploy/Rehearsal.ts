@@ -13,7 +13,7 @@ import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { bidFor, marketWithin } from "../../domain/outbox/Bid.ts"
-import type { Creation, Creator } from "./ContractCreation.ts"
+import type { Creation, Creator } from "../creation/ContractCreation.ts"
 
 /** What creations cost. */
 export interface CreationCost {

@@ -14,7 +14,7 @@ import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type UpdateGas, usualHeadersPerProof } from "../../domain/fees/ReceiptGas.ts"
 import { type Address, HexBytes } from "../../domain/Hash.ts"
-import type { Creation } from "../deploy/ContractCreation.ts"
+import type { Creation } from "../creation/ContractCreation.ts"
 import { standInFor } from "./StandIns.ts"
 import { type TrialCall, type TrialOptions, trialProvers, TrialRollup } from "./TrialRollup.ts"
 

@@ -7,7 +7,7 @@ import { bytesToHex, concat, encodeDeployData, type Hex } from "viem"
 import { groth16BatchVerifierAbi, ultraHonkVerifierAbi } from "../../chains/l1/contracts/abi.ts"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { toHex32 } from "../../domain/Hash.ts"
-import type { VerifierContract } from "../deploy/VerifierCode.ts"
+import type { VerifierContract } from "../creation/VerifierCode.ts"
 
 export interface StandIn {
   readonly contracts: ReadonlyArray<VerifierContract>

@@ -13,7 +13,7 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { type Address, BlockHash, StateRoot, toAddress, toHex32 } from "../../domain/Hash.ts"
 import { provePossession, signDigest, validatorKeyPairFrom } from "../../domain/QuorumCertificate.ts"
-import { type DeploymentPlan, type DeployOptions, planDeployment, rootOf } from "../deploy/Deploy.ts"
+import { type DeploymentPlan, type DeployOptions, planDeployment, rootOf } from "../creation/Deploy.ts"
 import type { StandIn } from "./StandIns.ts"
 
 export type TrialOptions = Pick<DeployOptions, "chainId" | "contracts" | "parameters" | "url">

@@ -7,7 +7,7 @@ import { certificateDomainOf, readDeployment } from "../../chains/l1/contracts/D
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { readAt, readOne, registryGetters, validatorsAt } from "../../chains/l1/contracts/Getters.ts"
-import { readRollupFile } from "../config/RollupFile.ts"
+import { readRollupFile } from "../config/readRollupFile.ts"
 
 /**
  * Reads the validators that are in office on L1 (CP-3), where their certificates are valid, and the number of reverts.

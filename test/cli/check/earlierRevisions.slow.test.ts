@@ -17,7 +17,7 @@ import { devnetGenesis, DevnetLedgerConfig } from "../../../src/devnet/ledger/De
 import { installSuccessor } from "../../../src/rollup/decisions/Sending.ts"
 import { decideUnanimously } from "../../../src/devnet/scenarios/decisions.ts"
 import { readRollup } from "../../../src/rollup/deploy/ConfiguredRollup.ts"
-import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../../../src/rollup/deploy/Deploy.ts"
+import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../../../src/rollup/creation/Deploy.ts"
 import { serveLedger } from "../../../src/rollup/ledger/LedgerServer.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"

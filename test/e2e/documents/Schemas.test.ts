@@ -11,7 +11,7 @@ import { readConfigurationFile } from "../../../src/platform/config/Configuratio
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { readKeyFolder } from "../../../src/proofs/KeyFolder.ts"
 import { NodeConfig, readNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
-import { readRollupFile } from "../../../src/rollup/config/RollupFile.ts"
+import { readRollupFile } from "../../../src/rollup/config/readRollupFile.ts"
 import { lignumHere } from "../../cli/lignum.ts"
 import { commandManifest, enterOperatorFolder, writtenConfig } from "../../cli/operatorFolder.ts"
 import { least } from "../../prover/node/configurations.ts"

@@ -18,7 +18,7 @@ import { toAddress, toHex32 } from "../../../src/domain/Hash.ts"
 import { blockStatement } from "../../../src/domain/Proof.ts"
 import { genesisBatch } from "../../../src/domain/source/Batch.ts"
 import { digestWork, encodeMerges, unmerged } from "../../../src/proofs/WorkTree.ts"
-import { readVerifierCode } from "../../../src/rollup/deploy/VerifierCode.ts"
+import { readVerifierCode } from "../../../src/rollup/creation/VerifierCode.ts"
 import { until } from "../../support/until.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import recorded from "./recorded.json" with { type: "json" }

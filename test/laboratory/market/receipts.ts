@@ -18,7 +18,7 @@ import { Leaf, Statement } from "../../../src/domain/Proof.ts"
 import { loadVerifyingKeys } from "../../../src/proofs/keys/CircuitKeys.ts"
 import { devnetKeysDirectory } from "../../../src/proofs/keys/CircuitManifest.ts"
 import { verifyingKeyWords } from "../../../src/proofs/keys/VerifierKeys.ts"
-import { groth16Verifier, ultraHonkVerifier } from "../../../src/rollup/deploy/VerifierCode.ts"
+import { groth16Verifier, ultraHonkVerifier } from "../../../src/rollup/creation/VerifierCode.ts"
 
 const accounts = [0, 1, 2].map((index) => operatorAccount(index).account)
 const provers = accounts.map(({ address }) => toAddress(address))

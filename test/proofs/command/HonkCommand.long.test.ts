@@ -16,7 +16,7 @@ import { readHonkManifest } from "../../../src/proofs/honk/HonkManifest.ts"
 import { readKeyFile } from "../../../src/proofs/keys/CircuitManifest.ts"
 import { loadFile, storeInFile } from "../../../src/proofs/ProofFiles.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
-import { readVerifierCode } from "../../../src/rollup/deploy/VerifierCode.ts"
+import { readVerifierCode } from "../../../src/rollup/creation/VerifierCode.ts"
 import { alice, bob, headers, quiet, witnesses } from "../fixture.ts"
 
 const sources = join(import.meta.dirname, "honkCommand")

@@ -2,7 +2,7 @@
 import { beforeEach, expect, it } from "vitest"
 import { provePossession, validatorKeyPairFrom } from "../../../src/domain/QuorumCertificate.ts"
 import { readRollup } from "../../../src/rollup/deploy/ConfiguredRollup.ts"
-import { readRollupFile } from "../../../src/rollup/config/RollupFile.ts"
+import { readRollupFile } from "../../../src/rollup/config/readRollupFile.ts"
 import { encodings, refusal, run, useFolder } from "../../support/files.ts"
 
 const { at, write } = useFolder()

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { l1Accounts } from "../../../src/devnet/Chain.ts"
-import { createContracts, listCreations } from "../../../src/rollup/deploy/ContractCreation.ts"
+import { createContracts, listCreations } from "../../../src/rollup/creation/ContractCreation.ts"
 import { startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { live } from "../deploying.ts"
 

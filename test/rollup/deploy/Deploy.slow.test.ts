@@ -22,10 +22,10 @@ import {
 } from "../../../src/chains/l1/contracts/abi.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
-import { deploy } from "../../../src/rollup/deploy/Deploy.ts"
+import { deploy } from "../../../src/rollup/creation/Deploy.ts"
 import { type Deployment, DeploymentUnreadable, readDeployment, writeDeployment } from "../../../src/chains/l1/contracts/Deployment.ts"
 import { DeploymentFailed } from "../../../src/chains/l1/contracts/DeploymentFailed.ts"
-import { groth16Verifier } from "../../../src/rollup/deploy/VerifierCode.ts"
+import { groth16Verifier } from "../../../src/rollup/creation/VerifierCode.ts"
 import { loadVerifyingKeys } from "../../../src/proofs/keys/CircuitKeys.ts"
 
 const chainId = anvil.id

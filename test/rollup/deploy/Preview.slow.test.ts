@@ -1,9 +1,9 @@
 // @module-tag realtime
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
-import { readDeployable } from "../../../src/rollup/deploy/DeployRollup.ts"
+import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
 import { showPreview, ShowPreview } from "../../../src/rollup/deploy/Preview.ts"
-import { ultraHonkVerifier } from "../../../src/rollup/deploy/VerifierCode.ts"
+import { ultraHonkVerifier } from "../../../src/rollup/creation/VerifierCode.ts"
 import { live } from "../deploying.ts"
 
 live("`deploy` warns of Barretenberg's fault if any proof system is UltraHonk", ({ at }) =>

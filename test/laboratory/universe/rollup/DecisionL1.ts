@@ -15,7 +15,7 @@ import { modelContracts } from "../../../../src/laboratory/ModelChain.ts"
 import { errorOf } from "../../../../src/laboratory/ModelExecution.ts"
 import { simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
 import { compiledContracts } from "../../../../src/rollup/deploy/ConfiguredRollup.ts"
-import { createSuccessor } from "../../../../src/rollup/deploy/Deploy.ts"
+import { createSuccessor } from "../../../../src/rollup/creation/Deploy.ts"
 import { answerCall, domainIn, validatorsIn, vault, verifier } from "./ContractViews.ts"
 import type { World } from "./World.ts"
 

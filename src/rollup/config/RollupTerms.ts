@@ -2,15 +2,15 @@
  * The part of `rollup.json` that determines the rollup's market. A team can write it before it has validators or keys.
  */
 import { Duration, Schema, Struct } from "effect"
-import { ProverGas, type Wei } from "../domain/Amount.ts"
-import { rulesOf } from "../domain/contracts/MarketRules.ts"
-import { advanceFor } from "../domain/fees/MarketSizing.ts"
-import { PriceRule, usualRule } from "../domain/fees/ProverPrice.ts"
-import { settlementGasOf } from "../domain/fees/Quote.ts"
-import type { ProofSystemId } from "../domain/Proof.ts"
-import type { RollupConfig } from "../chains/JoinFile.ts"
-import { callGasFor } from "./config/MarketTerms.ts"
-import { RollupFile } from "./config/RollupFile.ts"
+import { ProverGas, type Wei } from "../../domain/Amount.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { advanceFor } from "../../domain/fees/MarketSizing.ts"
+import { PriceRule, usualRule } from "../../domain/fees/ProverPrice.ts"
+import { settlementGasOf } from "../../domain/fees/Quote.ts"
+import type { ProofSystemId } from "../../domain/Proof.ts"
+import type { RollupConfig } from "../../chains/JoinFile.ts"
+import { callGasFor } from "./MarketTerms.ts"
+import { RollupFile } from "./RollupFile.ts"
 
 const names = [
   "parameters",

@@ -4,16 +4,14 @@
  * Refunds are measured, and the vault keeps the values that followed from the first proof system. So a new state update
  * takes these rules from a measurement, and every later command takes them from L1.
  */
-import { Effect, Option, Schema, Struct } from "effect"
-import { type MarketRules, refundFigures, RefundGas } from "../../domain/contracts/MarketRules.ts"
+import { Effect, Struct } from "effect"
+import { type MarketRules, refundFigures } from "../../domain/contracts/MarketRules.ts"
 import { statedGas } from "../../domain/fees/ReceiptGas.ts"
-import { blockGasIn, explainRefund, refundFor } from "../../domain/fees/RefundSizing.ts"
-import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
-import type { FileStep } from "../decisions/RollupFiles.ts"
-import type { ConfiguredRollup } from "../deploy/ConfiguredRollup.ts"
-import type { Deployable } from "../deploy/DeployRollup.ts"
+import { blockGasIn, refundFor } from "../../domain/fees/RefundSizing.ts"
+import type { ConfiguredRollup } from "./ConfiguredRollup.ts"
+import type { Deployable } from "./Deployable.ts"
 import { withChangedRules } from "../config/MarketTerms.ts"
-import { measureRefunds, type Refund } from "./Refunds.ts"
+import { measureRefunds, type Refund } from "../refund/Refunds.ts"
 
 export const withRules = (rollup: Deployable, change: Partial<MarketRules>): Deployable => {
   const file = withChangedRules(rollup.file, change)
@@ -55,25 +53,3 @@ export const changedGas = (rollup: ConfiguredRollup, deployed: MarketRules): str
   if (statedRefund(rollup, deployed).refunds?.[0]?.blockGas === blockGas) return undefined
   return `market.gas.block is ${gas.block}, and was ${blockGasIn(deployed)} at the deployment`
 }
-
-/** A call's gas varies by a few units with L1's time. */
-const isAlike = (a: RefundGas, b: RefundGas): boolean => {
-  return a.stepHeaders === b.stepHeaders && Struct.keys(a).every((part) => Math.abs(a[part] - b[part]) <= 500)
-}
-
-/** Measures a successor's refunds. An earlier run's figures stay if they still hold, so no contract is made twice. */
-export const withSuccessorRefunds = Effect.fnUntraced(function*(rollup: Deployable): FileStep<Deployable> {
-  if (rollup.file.market === undefined) return rollup
-  const path = rollup.at("successor-refunds.json")
-  const earlier = Option.getOrUndefined(yield* Effect.option(readConfigurationFile(Schema.Array(RefundGas), path)))
-  const refunds: Array<RefundGas> = []
-  for (const [index, { figures, origin, warning }] of (yield* refundsOf(rollup)).entries()) {
-    const before = earlier?.[index]
-    const kept = origin === "measured on L1" && before !== undefined && isAlike(before, figures) ? before : figures
-    refunds.push(kept)
-    if (warning !== undefined) yield* Effect.logWarning(warning)
-    yield* Effect.logInfo(`the refund for ${rollup.systems[index]!.id}, ${origin}, is ${explainRefund(kept)}`)
-  }
-  yield* writeJson(path, refunds)
-  return withRules(rollup, { refunds })
-})

@@ -3,10 +3,10 @@
  */
 import { Effect, type FileSystem, Option, Schema } from "effect"
 import { dirname, resolve } from "node:path"
-import { defaultParameters, ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
-import { valueAt } from "../platform/config/ConfigurationFields.ts"
-import { readJson } from "../platform/config/ConfigurationFile.ts"
-import { type MarketFields, withMarketDefaults } from "./config/MarketTerms.ts"
+import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { valueAt } from "../../platform/config/ConfigurationFields.ts"
+import { readJson } from "../../platform/config/ConfigurationFile.ts"
+import { type MarketFields, withMarketDefaults } from "./MarketTerms.ts"
 
 /** Edition 1 has the backlog term and epochs of an hour. `docs/spec/mechanism.md` has the reasons for edition 2. */
 export type Edition = 1 | 2

@@ -1,0 +1,32 @@
+/**
+ * Finds the refunds of the state update that an upgrade proposes.
+ */
+import { Effect, Option, Schema, Struct } from "effect"
+import { RefundGas } from "../../domain/contracts/MarketRules.ts"
+import { explainRefund } from "../../domain/fees/RefundSizing.ts"
+import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import type { Deployable } from "../deploy/Deployable.ts"
+import { refundsOf, withRules } from "../deploy/RollupRefunds.ts"
+import type { FileStep } from "./RollupFiles.ts"
+
+/** A call's gas varies by a few units with L1's time. */
+const isAlike = (a: RefundGas, b: RefundGas): boolean => {
+  return a.stepHeaders === b.stepHeaders && Struct.keys(a).every((part) => Math.abs(a[part] - b[part]) <= 500)
+}
+
+/** Measures a successor's refunds. An earlier run's figures stay if they still hold, so no contract is made twice. */
+export const withSuccessorRefunds = Effect.fnUntraced(function*(rollup: Deployable): FileStep<Deployable> {
+  if (rollup.file.market === undefined) return rollup
+  const path = rollup.at("successor-refunds.json")
+  const earlier = Option.getOrUndefined(yield* Effect.option(readConfigurationFile(Schema.Array(RefundGas), path)))
+  const refunds: Array<RefundGas> = []
+  for (const [index, { figures, origin, warning }] of (yield* refundsOf(rollup)).entries()) {
+    const before = earlier?.[index]
+    const kept = origin === "measured on L1" && before !== undefined && isAlike(before, figures) ? before : figures
+    refunds.push(kept)
+    if (warning !== undefined) yield* Effect.logWarning(warning)
+    yield* Effect.logInfo(`the refund for ${rollup.systems[index]!.id}, ${origin}, is ${explainRefund(kept)}`)
+  }
+  yield* writeJson(path, refunds)
+  return withRules(rollup, { refunds })
+})
