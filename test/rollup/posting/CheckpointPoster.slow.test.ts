@@ -2,7 +2,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, FileSystem } from "effect"
-import { createPublicClient, createTestClient, http, pad, parseEventLogs, toHex } from "viem"
+import { createPublicClient, createTestClient, http, parseEventLogs, walletActions } from "viem"
+import { anvil } from "viem/chains"
 import { l1Accounts, putContracts, startL1 } from "../../../src/devnet/Chain.ts"
 import { prepareProofs } from "../../../src/devnet/DevnetProofs.ts"
 import { checkpointsAtOnce } from "../../../src/domain/CheckpointPace.ts"
@@ -45,17 +46,15 @@ describe("what the sequencers post and pay", () => {
       const registeredWhen = (holds) => until("L1 has the checkpoints", registered, { holds })
       const feesUpTo = (number: number) => Effect.map(blocks(1, number), (made) => made.reduce((sum, { header }) => sum + header.proverFees, 0n))
 
-      /** The registry as a revert leaves it: an older checkpoint is the head again. */
-      const putHead = (id: CheckpointId) =>
+      /** Makes the registry revert to a checkpoint, as the state update would while nothing has settled. */
+      const revertTo = (id: CheckpointId) =>
         Effect.promise(async () => {
-          const blockNumber = await client.getBlockNumber() - 1n
-          const head = await client.readContract({ ...registry, functionName: "headId", blockNumber })
-          for (let slot = 0; slot < 16; slot++) {
-            const index = pad(toHex(slot))
-            if ((await client.getStorageAt({ address: deployment.registry, slot: index, blockNumber })) !== head) continue
-            return createTestClient({ mode: "anvil", transport: http(url) }).setStorageAt({ address: deployment.registry, index, value: id })
-          }
-          throw new Error("the registry keeps its head elsewhere")
+          const chain = createTestClient({ mode: "anvil", chain: anvil, transport: http(url) }).extend(walletActions)
+          const account = deployment.stateUpdate
+          await chain.setBalance({ address: account, value: 10n ** 18n })
+          await chain.impersonateAccount({ address: account })
+          const hash = await chain.writeContract({ ...registry, account, functionName: "revertTo", args: [id, 0n] })
+          await client.waitForTransactionReceipt({ hash, pollingInterval: 100 })
         })
 
       yield* Effect.gen(function*() {
@@ -70,7 +69,7 @@ describe("what the sequencers post and pay", () => {
         const paidBefore = yield* feesUpTo(Number((yield* ledger.status).tip.number))
         assert.isTrue((yield* paid) > (yield* feesUpTo(3)))
         yield* ledger.rebuild({ tip, head: head!.checkpoint.id, generation: 1 })
-        yield* putHead(head!.checkpoint.id)
+        yield* revertTo(head!.checkpoint.id)
         const rebuilt = (yield* checkpoints(2, 3)).map(({ checkpoint }) => checkpoint)
         const all = yield* registeredWhen((seen) => seen.some(({ id }) => id === rebuilt[2]!.id))
         assert.deepStrictEqual(all.filter(({ id }) => rebuilt.some((each) => each.id === id)).map(({ number, parentId }) => [number, parentId]), [

@@ -22,6 +22,7 @@ import type { RollupContracts } from "../../../src/chains/l1/account/Registratio
 import { ReplaceAfter } from "../../../src/chains/l1/account/TxManager.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { deployCounter, genesis, price, stateRoot, validators } from "../counter.ts"
+import { until } from "../../support/until.ts"
 
 /** Those that take office later (CP-3). */
 const nextValidators = [validatorKeyPairFrom("next")]
@@ -94,7 +95,7 @@ const behindLiar = (name: string, lie, test, options = {}) =>
       yield* lie(provider, rollup)
       writeFileSync(config, readFileSync(config, "utf8").replace(l1, provider.url))
       const { url } = yield* Effect.provideService(postRollup(config, loopback), ReplaceAfter, "5 seconds")
-      yield* test({ ...rollup, provider, heard, url, makeBlocks: (count) => Effect.repeat(makeBlock(url), { times: count - 1 }) })
+      yield* test({ ...rollup, provider, heard, log, url, makeBlocks: (count) => Effect.repeat(makeBlock(url), { times: count - 1 }) })
     }).pipe(
       Effect.scoped,
       Effect.provide([NodeServices.layer, Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])]),
@@ -103,6 +104,12 @@ const behindLiar = (name: string, lie, test, options = {}) =>
   })
 
 const [fundedTopic] = encodeEventTopics({ abi: rewardVaultAbi, eventName: "Funded" })
+
+/** Tells the payments after this moment from the deployment's own. */
+const laterPayments = (chain) =>
+  Effect.map(Effect.promise(() => chain.getBlockNumber({ cacheTime: 0 })), (now) => {
+    return ({ blockNumber, topics }) => topics[0] === fundedTopic && BigInt(blockNumber) > now
+  })
 
 describe("lignum post behind a provider that lies", () => {
   behindLiar(
@@ -145,8 +152,8 @@ describe("lignum post behind a provider that lies", () => {
 
   behindLiar(
     "does not tell the sequencer of a revert that only the logs show",
-    (provider, { deployment }) =>
-      Effect.sync(() => {
+    (provider, { chain, deployment }) =>
+      Effect.map(laterPayments(chain), (isPayment) => {
         const event = checkpointRegistryAbi.find(({ name }) => name === "CheckpointsReverted")
         const values = [1, deployment.genesis, 0n, 0n]
         const words = event.inputs.map((input, i) => ({ ...input, word: encodeAbiParameters([input], [values[i]]) }))
@@ -155,20 +162,19 @@ describe("lignum post behind a provider that lies", () => {
         provider.lie(
           "eth_getLogs",
           async (_, ask) =>
-            (await ask()).flatMap((log) =>
-              log.topics[0] === fundedTopic ? [log, { ...log, address: deployment.registry, topics, data, logIndex: "0xff" }] : [log]
-            )
+            (await ask()).flatMap((log) => isPayment(log) ? [log, { ...log, address: deployment.registry, topics, data, logIndex: "0xff" }] : [log])
         )
       }),
-    Effect.fnUntraced(function*({ chain, heard, makeBlocks, registers }) {
+    Effect.fnUntraced(function*({ chain, heard, log, makeBlocks, paid, provider, registers }) {
       yield* makeBlocks(2)
-      yield* registers(2n)
+      yield* until("the fees are paid", paid, { holds: (wei) => wei > 0n })
       yield* Effect.promise(() => chain.mine({ blocks: 70 }))
-      const first = yield* Effect.raceFirst(
-        Effect.as(heard("that the registry does not have"), "refused"),
-        Effect.as(heard("L1 reverted the checkpoints"), "followed")
-      )
-      assert.strictEqual(first, "refused")
+      yield* heard("the number of reverts is 0 in the contracts, and 1 by the logs")
+      provider.lie("eth_getLogs", undefined)
+      yield* makeBlocks(2)
+      yield* registers(4n)
+      assert.notInclude(log.join(), "L1 reverted the checkpoints")
+      assert.strictEqual(yield* paid, 4n * price)
     })
   )
 })
@@ -210,14 +216,15 @@ describe("RW-11: lignum post with a settlement fund", () => {
 
   behindLiar(
     "pays no more than its blocks allow if the provider shows an empty fund",
-    // The poster reads the fund together with the head. It gets the vault's debts instead, which are zero.
+    // The poster gets the vault's debts instead, which are zero. Its view gets the truth, or it would pay nothing.
     (provider, { chain }) =>
       Effect.sync(() => {
-        const [head, fund, owed] = ["headId()", "settlementFund()", "owed()"].map((name) => toFunctionSelector(name).slice(2))
-        provider.lie(
-          "eth_call",
-          ([{ data }, block], ask) => data.includes(head) ? chain.request({ method: "eth_call", params: [{ data: data.replace(fund, owed) }, block] }) : ask()
-        )
+        const getters = ["headId()", "generation()", "settlementFund()", "owed()"]
+        const [head, generation, fund, owed] = getters.map((name) => toFunctionSelector(name).slice(2))
+        provider.lie("eth_call", ([{ data }, block], ask) => {
+          if (!data.includes(head) || data.includes(generation)) return ask()
+          return chain.request({ method: "eth_call", params: [{ data: data.replace(fund, owed) }, block] })
+        })
       }),
     Effect.fnUntraced(function*(its) {
       const rules = yield* rulesIn(its)
@@ -395,11 +402,14 @@ describe("lignum post", () => {
       const { chain, config, deployment, l1, paid, registers } = yield* deployCounter(ledger)
       yield* deployed({ deployment, url: l1 })
       const provider = yield* startHostileProvider(l1)
-      provider.lie("eth_getLogs", async (_, ask) => (await ask() as ReadonlyArray<Log>).filter(({ topics }) => topics[0] !== fundedTopic))
+      const isPayment = yield* laterPayments(chain)
+      provider.lie("eth_getLogs", async (_, ask) => (await ask() as ReadonlyArray<Log>).filter((each) => !isPayment(each)))
       writeFileSync(config, readFileSync(config, "utf8").replace(l1, provider.url))
 
       const { url } = yield* postRollup(config, loopback)
       yield* Effect.repeat(makeBlock(url), { times: 1 })
+      yield* until("the fees are paid", paid, { holds: (wei) => wei > 0n })
+      yield* Effect.promise(() => chain.mine({ blocks: 8 }))
       yield* Effect.repeat(Effect.delay(Effect.sync(() => log.filter((line) => line.includes("left out events")).length), "100 millis"), {
         until: (refusals) => refusals > 0
       })
