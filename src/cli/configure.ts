@@ -10,26 +10,28 @@ import { httpProvider } from "../chains/l1/providers/HttpProvider.ts"
 import { Upstream } from "../chains/l1/providers/Upstream.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
+import { AmountWithUnit, exactAmount } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { decodeConfiguration, documentOf } from "../platform/config/ConfigurationFile.ts"
-import { readKeyFolder, readSystem } from "../proofs/KeyFolder.ts"
+import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { answerWithin } from "../prover/checks/Check.ts"
 import { likelyMistakes } from "../rollup/config/Mistakes.ts"
 import { decodeDraft, readValidatorFile } from "../rollup/config/readRollupFile.ts"
+import type { RollupFile } from "../rollup/config/RollupFile.ts"
 import { reviewSource, sourceWarning } from "../rollup/deploy/SourceReview.ts"
 import { openSource } from "../rollup/sources/openSource.ts"
 import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
 import { reportSource } from "./check/source.ts"
-import { type Answers, askTeam, type Probes, questionFlags } from "./configure/questions.ts"
+import { previewDraft, withWorkerPrice } from "./configure/preview.ts"
+import { type Answers, askTeam, isYes, type Probes, questionFlags } from "./configure/questions.ts"
 import { confirm } from "./goOn.ts"
 import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
 import { expectNew, writeFiles } from "./init/newFiles.ts"
 import { InitStopped, type Step } from "./init/questions.ts"
 import { toStderr } from "./log.ts"
-import { printLines } from "./output.ts"
+import { printLines, table } from "./output.ts"
 import { sourceVariable } from "./urlFlags.ts"
-import { applyMarket } from "../rollup/config/MarketChecks.ts"
 
 const text = <A>(name: string, description: string, usual: A): Flag.Flag<string | A> =>
   Flag.String(name).pipe(Flag.withDescription(description), Flag.withDefault(usual))
@@ -113,18 +115,28 @@ const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, c
     ...answers.governor !== "" && { governor: answers.governor },
     proofSystems: [{ keys: from(answers.keys) }],
     settleWithin: answers["settle-within"],
-    price: { floor: answers.price },
-    market: { highestBaseFee: answers["highest-base-fee"], verifierGas: { update: verifierGas } },
+    price: answers.price === "" ? {} : { floor: answers.price },
+    market: {
+      highestBaseFee: answers["highest-base-fee"],
+      verifierGas: { update: verifierGas },
+      ...isYes(answers.strangers) && { ledRuns: true }
+    },
     bootstrap: answers["first-peer"] === "" ? [] : [answers["first-peer"]]
   }
   return json
+})
+
+const priced = Effect.fnUntraced(function*(draft: RollupFile, answers: Answers): Step<RollupFile> {
+  if (answers.price !== "") return draft
+  const hourlyCost = yield* decodeConfiguration(AmountWithUnit, "--worker-cost")(answers["worker-cost"])
+  return yield* withWorkerPrice(draft, answers.keys, hourlyCost)
 })
 
 const nextSteps = (config: string, { address, isEncrypted, keyFile }: PreparedKey): ReadonlyArray<string> => [
   `${config} is ready. The rollup's account is ${address}.`,
   `1. Back up ${keyFile}${isEncrypted ? " and its password" : ""}, and send ether to that account.`,
   `2. Run ${shellCommand("lignum", "deploy", "--config", config, "--source", "URL", "--dry-run")}.`,
-  "   It prints the cost, and the sizes that follow from your chain's traffic."
+  "   It measures the gas on L1, and prints what the deployment costs."
 ]
 
 export const configure = Command.make(
@@ -151,16 +163,18 @@ export const configure = Command.make(
     const isWrongChain = findings.some(({ result, subject }) => result === "fault" && /^(final block|chain id)$/.test(subject))
     if (isWrongChain) yield* reportSource(findings, false)
     const folder = dirname(resolve(config))
-    const draft = yield* decodeDraft({ ...documentOf("these answers", json), folder }, answers.source)
-    yield* applyMarket("these answers", draft, yield* readSystem(answers.keys))
-    const warnings = [...findings.flatMap(sourceWarning), ...yield* likelyMistakes(draft, (name) => resolve(folder, name))]
+    const draft = yield* priced(yield* decodeDraft({ ...documentOf("these answers", json), folder }, answers.source), answers)
+    const preview = yield* previewDraft(draft, answers.keys)
+    const mistakes = yield* likelyMistakes(draft, (name) => resolve(folder, name))
+    const warnings = [...findings.flatMap(sourceWarning), ...mistakes, ...preview.warnings]
+    for (const line of [...table(preview.facts), ""]) toStderr(line)
     for (const warning of warnings) toStderr(`WARN ${warning}`)
     if (warnings.length > 0 && !(yield* confirm(`Write ${config} in spite of the warnings?`))) {
       return yield* new InitStopped({ reason: "you declined" })
     }
 
     const key = yield* prepareKey(given, isDevelopmentChain(chainId))
-    yield* writeFiles(config, "rollup", json, key)
+    yield* writeFiles(config, "rollup", { ...json, price: { floor: answers.price || exactAmount(draft.price.floor) } }, key)
     yield* printLines(nextSteps(config, key))
   })
 ).pipe(

@@ -22,7 +22,7 @@ export const answerLines = (answer: Answer): ReadonlyArray<string> => [
   "",
   ...table([Summary.headerOf(answer), ...Summary.serviceRows(answer), ...Summary.costRows(answer)]),
   ...answer.cases.flatMap(adviceLines),
-  ...section("Forecast", table(answer.sizing?.facts ?? [])),
+  ...section("Forecast", table(answer.forecast.facts)),
   ...section("Read", table(Summary.readRows(answer.read))),
   ...section("Assumed", table(Summary.assumedRows(answer))),
   ...section("Notes", answer.notes)

@@ -4,6 +4,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { createTestClient, http } from "viem"
+import { privateKeyToAccount } from "viem/accounts"
 import { writeStandIn } from "../../bench/rig/StandIn.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { temporaryFolder } from "../e2e/examples/guideShell.ts"
@@ -32,6 +33,10 @@ it.live("a wrong or missing answer gets its reason, and leaves no file", () =>
       [`--price 1gwei --l1 ${l1},${chain} --source ${chain}`, /chains 31337 and 7/],
       [`${sound} --first-peer prover.example:9000`, /--first-peer.*multiaddress/],
       [`${sound} --first-peer /ip4/0.0.0.0/tcp/9000`, /--first-peer.*other provers can dial/],
+      [`${sound} --worker-cost 0.001ETH`, /--worker-cost derives the price, and --price states it/],
+      [`--worker-cost 0ETH --l1 ${l1} --source ${chain}`, /--worker-cost.*more than 0/],
+      [`--worker-cost 3 --l1 ${l1} --source ${chain}`, /--worker-cost.*unit/],
+      [`${sound} --strangers maybe`, /--strangers.*yes or no/],
       [`${folder}/b.json`, /b.json: the file does not exist/],
       [`${folder}/a.key`, /a.key looks like a secret key/],
       ["--price 0.001 gwei", /"gwei" is a unit/],
@@ -56,6 +61,23 @@ it.live("it takes a repeated --l1, and warns of likely mistakes", () =>
     expect(yield* run(words)).toMatchObject({ code: 0, stderr: expect.stringMatching(warnings) })
   }))
 
+it.live("it derives the price from a worker's cost, and `deploy` and `simulate` forecast the same fees", () =>
+  Effect.gen(function*() {
+    const { chain, command, folder, l1 } = yield* team
+    const { code, stderr } = yield* run(`${command} --worker-cost 0.001ETH --l1 ${l1} --source ${chain} --daily-payments 1gwei`)
+    const { market, price } = JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8"))
+    expect([code, market.ledRuns, price.floor]).toEqual([0, undefined, expect.stringMatching(/^\d\d0+ wei$/)])
+    expect(stderr).toMatch(/cost a day +0\.\d+ ETH[^]*Osaka[^]*provers +race[^]*WARN `l1.dailyPayments` of 1 gwei lasts only/)
+
+    const { address } = privateKeyToAccount(readFileSync(`${folder}/l1.key`, "utf8").trim())
+    yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(l1) }).setBalance({ address, value: 10n ** 20n }))
+    const files = `--config ${folder}/rollup.json --source ${chain}`
+    const rowsIn = (text) => text.match(/(prover fees|small pots) +[\d.]+ ETH .*|l1.dailyPayments +1 gwei/g).map((row) => row.replaceAll(/ +/g, " "))
+    expect(rowsIn(stderr)).toHaveLength(3)
+    expect(rowsIn((yield* run(`deploy ${files} --dry-run`)).stderr)).toEqual(rowsIn(stderr))
+    expect(rowsIn((yield* run(`simulate ${files} --duration 10m --base-fee 1gwei`)).stdout)).toEqual(rowsIn(stderr))
+  }))
+
 it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out, and again after a mistake", () =>
   Effect.gen(function*() {
     const { chain, command, folder, l1 } = yield* team
@@ -63,12 +85,14 @@ it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out,
       "URL of a node": `${chain.replace("http://", "")}\r`,
       "Expected an address": `${"\x7f".repeat(chain.length)}${chain}\r`,
       "Gas of its verifier": "300000\r",
-      "What you pay": "0.002 gwei\r",
+      "What you pay": "\r",
+      "what a worker costs an hour": "0.001 ETH\r",
       "Longest wait": "\r",
       "Highest base fee": "\r",
       "Your own prover": "/dns4/prover.example/tcp/9000\r",
       "Address of the Safe": "none\r",
       "The most that you pay": "2 ETH\r",
+      "Will strangers prove": "yes\r",
       // anvil has no witnesses.
       "in spite of the warnings": "y"
     }
@@ -78,8 +102,8 @@ it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out,
       source: { kind: "evm" },
       validators: ["a.json"],
       settleWithin: "1 hour",
-      price: { floor: "0.002 gwei" },
-      market: { verifierGas: { update: 300_000 } },
+      price: { floor: expect.stringMatching(/ wei$/) },
+      market: { verifierGas: { update: 300_000 }, ledRuns: true },
       bootstrap: ["/dns4/prover.example/tcp/9000"]
     })
   }))

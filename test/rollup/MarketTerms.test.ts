@@ -6,7 +6,7 @@ import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
 import { readTerms } from "../../src/laboratory/market/Study.ts"
 import { editionOf } from "../../src/rollup/config/Defaults.ts"
-import { sharingWarnings, summariseMarket } from "../../src/rollup/deploy/MarketSummary.ts"
+import { sharingWarnings } from "../../src/rollup/deploy/MarketSummary.ts"
 import { marketWarnings } from "../../src/rollup/deploy/MarketWarnings.ts"
 import { applyMarket, refuseChangedMarket } from "../../src/rollup/config/MarketChecks.ts"
 import { changedGas, keptRules } from "../../src/rollup/deploy/RollupRefunds.ts"
@@ -123,17 +123,6 @@ describe("what follows from the highest base fee", () => {
 
   it("the join.json of a rollup with a market has the newest defaults", async () => {
     expect(editionOf(undefined, (await termsOf({})).parameters)).toBe(2)
-  })
-
-  it("the summary has a day's cost at the present and at the highest base fee", async () => {
-    // A block takes 18,147 + 997,000 / 64 gas of refund, and 245,400 / 4 of its checkpoint.
-    expect(summariseMarket(await termsOf({}), "ultrahonk", { baseFee: gwei, priorityFee: 0n }).flat().join(" "))
-      .toMatch(/0\.68454 ETH for .* 7,200 blocks, at 1 gwei .* 68\.454 ETH at 100 gwei.* 0\.396 ETH/)
-  })
-
-  it("a day's cost has the tips of its 1,800 checkpoints", async () => {
-    const [cost] = summariseMarket(await termsOf({}), "ultrahonk", { baseFee: 0n, priorityFee: gwei })
-    expect(cost[1]).toBe("0.44172 ETH")
   })
 })
 

@@ -10,6 +10,7 @@ import { Address } from "../../domain/Hash.ts"
 import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 import { MarketSection } from "../../rollup/config/MarketTerms.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
+import { ledRunsExplained } from "../../rollup/forecast/Sharing.ts"
 import { ask, InitStopped, type Step } from "../init/questions.ts"
 import { urlList } from "../urlFlags.ts"
 
@@ -18,6 +19,8 @@ interface Question {
   readonly schema: Schema.Codec<unknown, unknown>
   /** Without one, the team must answer. An empty one leaves the field out. */
   readonly usual?: string
+  /** Is printed before the question. */
+  readonly explanation?: string
 }
 
 const canBeDialled = (address: string): boolean => !/^\/ip[46]\/(0\.0\.0\.0|::)\/|\/tcp\/0(\/|$)/.test(address)
@@ -27,12 +30,24 @@ const FirstPeer = Schema.String.check(Schema.makeFilter((text: string) =>
   "a multiaddress that other provers can dial, like /dns4/prover.example/tcp/9000"
 ))
 
+const WorkerCost = AmountWithUnit.check(Schema.makeFilter((wei: bigint) => wei > 0n || "more than 0"))
+
+const YesOrNo = Schema.String.check(Schema.isPattern(/^(y(es)?|no?|true|false)$/i, { expected: "yes or no" }))
+
+export const isYes = (answer: string): boolean => /^[yt]/i.test(answer)
+
 const questions = {
   "source": { text: "URL of a node of your chain, or command:PROGRAM", schema: Schema.NonEmptyString },
   "l1": { text: "JSON-RPC URL of L1; better two, with a comma", schema: UrlsText },
   "keys": { text: "Key folder of your proof system", schema: Schema.NonEmptyString, usual: "keys" },
   "verifier-gas": { text: "Gas of its verifier on L1, such as SP1's", schema: Schema.Natural, usual: "280000" },
-  "price": { text: `What you pay provers for each unit of gas, like "0.001 gwei"`, schema: AmountWithUnit },
+  "price": {
+    text: `What you pay provers for each unit of gas, like "0.001 gwei"`,
+    schema: AmountWithUnit,
+    usual: "",
+    explanation: "Leave the price empty to derive it from what a worker costs."
+  },
+  "worker-cost": { text: `Instead of a price: what a worker costs an hour, like "0.001 ETH"`, schema: WorkerCost },
   "settle-within": { text: "Longest wait of a final block", schema: RollupFile.fields.settleWithin.schema, usual: "1 hour" },
   "highest-base-fee": {
     text: "Highest base fee of L1 that you refund",
@@ -41,7 +56,13 @@ const questions = {
   },
   "first-peer": { text: "Your own prover, like /dns4/prover.example/tcp/9000", schema: FirstPeer, usual: "" },
   "governor": { text: "Address of the Safe that governs the rollup", schema: Address, usual: "" },
-  "daily-payments": { text: `The most that you pay in a day, like "2 ETH"`, schema: AmountWithUnit, usual: "" }
+  "daily-payments": { text: `The most that you pay in a day, like "2 ETH"`, schema: AmountWithUnit, usual: "" },
+  "strangers": {
+    text: "Will strangers prove? yes chooses led runs",
+    schema: YesOrNo,
+    usual: "no",
+    explanation: ledRunsExplained
+  }
 } as const satisfies Record<string, Question>
 
 type Name = keyof typeof questions
@@ -72,16 +93,28 @@ const answer = Effect.fnUntraced(function*(name: Name, given: string | undefined
       Effect.mapError((error) => "reason" in error ? String(error.reason) : error.message),
       Effect.provideContext(context)
     )
-  return (yield* ask(Prompt.String({ message: withDefault(question), validate }))) ?? question.usual
+  return (yield* ask(Prompt.String({ message: withDefault(question), validate }), question.explanation)) ?? question.usual
 })
 
-export const askTeam = Effect.fnUntraced(function*(
-  given: Readonly<Record<Name, string | undefined>>,
-  probes: Probes
-): Step<Answers> {
-  const answers = yield* Effect.all(Record.map(questions, (_, name) => answer(name, given[name], probes[name])))
+type Given = Readonly<Record<Name, string | undefined>>
+
+/** A script can have a terminal, so flags that answer all the other questions must not meet one about strangers. */
+const isComplete = (given: Given): boolean => Record.keys(questions).every((name) => ["strangers", "worker-cost"].includes(name) || given[name] !== undefined)
+
+/** The answers have either a price or a worker's cost. The other one is empty. */
+export const askTeam = Effect.fnUntraced(function*(flags: Given, probes: Probes): Step<Answers> {
+  if (flags.price && flags["worker-cost"] !== undefined) {
+    return yield* new InitStopped({ reason: "--worker-cost derives the price, and --price states it. Leave one out" })
+  }
+  const given = { ...flags, price: flags["worker-cost"] === undefined ? flags.price : "" }
+  const answers = { ...given, strangers: given.strangers ?? (isComplete(given) ? "no" : undefined) }
+  for (const name of Record.keys(questions)) {
+    const isNeedless = name === "worker-cost" && answers.price !== ""
+    answers[name] = isNeedless ? "" : yield* answer(name, answers[name], probes[name])
+  }
   const missing = Record.keys(questions).filter((name) => answers[name] === undefined)
   if (missing.length === 0) return answers as Answers
-  const flags = missing.map((name) => `--${name} (${questions[name].text})`).join(", and ")
-  return yield* new InitStopped({ reason: `there is no terminal to ask in, so add ${flags}` })
+  const flagOf = (name: Name): string => `--${name} (${questions[name].text})`
+  const needed = missing.map((name) => name === "worker-cost" ? `${flagOf("price")} or --worker-cost` : flagOf(name))
+  return yield* new InitStopped({ reason: `there is no terminal to ask in, so add ${needed.join(", and ")}` })
 })

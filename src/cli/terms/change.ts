@@ -5,15 +5,16 @@ import { Effect, Result, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { Price, TermChange, termsAt } from "../../domain/source/Terms.ts"
+import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
 import { nextChange, warningsOf } from "../../rollup/terms/NextChange.ts"
-import { reviewChange, surveyTerms } from "../../rollup/terms/Survey.ts"
+import { readPlan, surveyTerms } from "../../rollup/terms/Survey.ts"
 import { writeTermsFile } from "../../rollup/terms/TermsFile.ts"
 import { mayGoOn } from "../goOn.ts"
 import { toStderr } from "../log.ts"
-import { json, print, printLines, table } from "../output.ts"
+import { json, print, printLines } from "../output.ts"
 import { rollupFile } from "../rollupFile.ts"
 import { typedFlag } from "../typedFlag.ts"
-import { dueText, keptOf, termsJson, termsTable } from "./lines.ts"
+import { dueText, forecastLines, keptOf, termsJson, termsTable } from "./lines.ts"
 
 class TermsUnchanged extends Schema.TaggedError<TermsUnchanged>()("TermsUnchanged", { reason: Schema.String }) {
   override get message(): string {
@@ -65,15 +66,16 @@ export const termsChange = Command.make(
     if (Result.isFailure(next)) return yield* new TermsUnchanged({ reason: next.failure })
     const change = next.success
     const before = termsAt(join.rollup, changes, change.fromBatch - 1)
-    const comparison = termsTable(survey, [[before, ""], [change, dueText(survey, change.fromBatch)]])
+    const plan = yield* readPlan(config, survey)
+    const comparison = termsTable(plan, [[before, ""], [change, dueText(survey, change.fromBatch)]])
     const kept = keptOf(join)
-    const review = yield* reviewChange(config, survey, change)
-    const forecast = review === undefined ? [] : [...table(review.facts), ""]
-    const warnings = [...warningsOf(survey, change, review)]
-    if (!asJson) yield* printLines([...comparison, "", ...forecast, ...kept.lines, ""])
+    const forecast = plan && forecastRollup(changedBy(plan, change))
+    const warnings = [...warningsOf(survey, change, forecast?.sizing), ...forecast?.warnings ?? []]
+    if (!asJson) yield* printLines([...comparison, "", ...forecastLines(forecast), ...kept.lines, ""])
     for (const warning of warnings) toStderr(`warning: ${warning}`)
 
-    const result = { file: path, written: !dryRun, change: termsJson(change), kept: kept.json, warnings }
+    const costADayWei = forecast?.cost ?? null
+    const result = { file: path, written: !dryRun, change: termsJson(change), costADayWei, kept: kept.json, warnings }
     if (dryRun) return yield* print(asJson, result, ["This was a dry run, which has written nothing."])
     if (warnings.length > 0 && !asJson && !(yield* mayGoOn("Change the terms in spite of the warnings?"))) {
       return yield* new TermsUnchanged({ reason: "you declined" })
@@ -82,7 +84,9 @@ export const termsChange = Command.make(
     yield* print(asJson, result, [
       `Wrote ${path}. Each validator and each poster needs it beside its join.json.`,
       `Checkpoints stop before batch ${change.fromBatch} until a quorum has it: check that with \`lignum terms show\`.`,
-      ...change.floor > before.floor ? ["Check that `price.dailyLimit` and `l1.dailyPayments` cover the new fees."] : []
+      ...forecast === undefined && change.floor > before.floor
+        ? ["Check that `price.dailyLimit` and `l1.dailyPayments` cover the new fees."]
+        : []
     ])
   })
 ).pipe(

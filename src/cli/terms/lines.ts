@@ -4,10 +4,10 @@
 import { Duration } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { exactAmount, shortAmount } from "../../domain/Ether.ts"
+import { ether, exactAmount, shortAmount } from "../../domain/Ether.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
-import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
-import { day, spanText } from "../../domain/SpanText.ts"
+import { spanText } from "../../domain/SpanText.ts"
+import { changedBy, costOf, type Plan, type RollupForecast } from "../../rollup/forecast/Forecast.ts"
 import { batchTimeOf } from "../../rollup/terms/NextChange.ts"
 import type { Survey } from "../../rollup/terms/Survey.ts"
 import { table } from "../output.ts"
@@ -26,25 +26,28 @@ export const dueText = (survey: Survey, batch: number): string => {
   return batches > 0 ? `in about ${spanText(batches * batchTimeOf(survey))}` : ""
 }
 
-const gasADay = (traffic: Traffic): bigint => BigInt(Math.round(meanGas(traffic) * day / traffic.blockTime))
-
 /** @param rows terms with a remark each */
 export const termsTable = (
-  { recent }: Survey,
+  plan: Plan | undefined,
   rows: ReadonlyArray<readonly [TermChange, string]>
 ): ReadonlyArray<string> =>
   table([
-    ["from batch", "floor", "ceiling", "blockGas", "blockTime", "fees a day", ""],
-    ...rows.map(([{ blockGas, blockTime, ceiling, floor, fromBatch }, remark]) => [
-      String(fromBatch),
-      exactAmount(floor),
-      ceiling === undefined ? "none" : exactAmount(ceiling),
-      blockGas.toLocaleString("en"),
-      Duration.format(blockTime),
-      recent === undefined ? "unknown" : shortAmount(floor * gasADay(recent.traffic)),
+    ["from batch", "floor", "ceiling", "blockGas", "blockTime", "cost a day", ""],
+    ...rows.map(([terms, remark]) => [
+      String(terms.fromBatch),
+      exactAmount(terms.floor),
+      terms.ceiling === undefined ? "none" : exactAmount(terms.ceiling),
+      terms.blockGas.toLocaleString("en"),
+      Duration.format(terms.blockTime),
+      plan === undefined ? "unknown" : ether(costOf(changedBy(plan, terms)).total),
       remark
     ])
   ])
+
+export const forecastLines = (forecast: RollupForecast | undefined): ReadonlyArray<string> => {
+  if (forecast === undefined) return ["There is no forecast without recent batches and the key folder.", ""]
+  return ["With the last of these terms, at the recent traffic:", ...table(forecast.facts), ""]
+}
 
 /** The values that were derived from the first terms, and that no change reaches. */
 export const keptOf = ({ rollup }: JoinFile): { readonly json: object; readonly lines: ReadonlyArray<string> } => {

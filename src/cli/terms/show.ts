@@ -5,10 +5,12 @@ import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { mismatchOf, type TermChange, termsAt } from "../../domain/source/Terms.ts"
-import { type Survey, surveyTerms } from "../../rollup/terms/Survey.ts"
+import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
+import { readPlan, type Survey, surveyTerms } from "../../rollup/terms/Survey.ts"
+import { toStderr } from "../log.ts"
 import { json, print } from "../output.ts"
 import { rollupFile } from "../rollupFile.ts"
-import { dueText, keptOf, termsJson, termsTable } from "./lines.ts"
+import { dueText, forecastLines, keptOf, termsJson, termsTable } from "./lines.ts"
 
 const remarkOn = (survey: Survey, all: ReadonlyArray<TermChange>, change: TermChange): string => {
   const holdsAt = (batch: number): boolean => termsAt(survey.join.rollup, all, batch) === change
@@ -31,9 +33,15 @@ export const termsShow = Command.make(
     const agreeing = validators.filter(({ problem }) => problem === null).length
     const quorum = quorumOf(validators.length)
     const kept = keptOf(join)
-    yield* print(asJson, { terms: all.map(termsJson), newest, agreeing, quorum, validators, kept: kept.json }, [
-      ...termsTable(survey, all.map((change) => [change, remarkOn(survey, all, change)])),
+    const plan = yield* readPlan(config, survey)
+    const forecast = plan && forecastRollup(changedBy(plan, all.at(-1)))
+    for (const warning of forecast?.warnings ?? []) toStderr(`warning: ${warning}`)
+    const costADayWei = forecast?.cost ?? null
+    const result = { terms: all.map(termsJson), newest, agreeing, quorum, validators, costADayWei, kept: kept.json }
+    yield* print(asJson, result, [
+      ...termsTable(plan, all.map((change) => [change, remarkOn(survey, all, change)])),
       "",
+      ...forecastLines(forecast),
       ...kept.lines,
       "",
       `Validators with these terms: ${agreeing} of ${validators.length}. A checkpoint needs ${quorum}.`,

@@ -77,10 +77,10 @@ const checkpointTime = 36_000
 const sendingTime = 48_000
 
 /** Workers that are always busy never catch up after a delay. */
-const workerLoad = 0.9
+export const workerLoad = 0.9
 
 /** While gas is cheap, provers make each proof again, for the redundancy share (RW-4). */
-const proofsOfEach = 2
+export const proofsOfEach = 2
 
 /** The part of the wanted wait that is planned. The rest is for slow proofs and missed slots. */
 const plannedPart = 0.9

@@ -64,10 +64,10 @@ const rounded = (value: bigint): bigint => {
   return (value + unit - 1n) / unit * unit
 }
 
-const hourlyFees = ({ baseFee, seconds }: Market) => {
+export const hourlyFees = ({ baseFee, seconds }: Market) => {
   return Array.makeBy(Math.ceil(seconds / 3_600), (hour) => baseFee(3_600 * hour))
 }
-const meanOf = (fees: ReadonlyArray<bigint>): bigint => fees.reduce((sum, fee) => sum + fee, 0n) / BigInt(fees.length)
+export const meanOf = (fees: ReadonlyArray<bigint>): bigint => fees.reduce((sum, fee) => sum + fee, 0n) / BigInt(fees.length)
 const highestOf = (fees: ReadonlyArray<bigint>): bigint => fees.reduce((most, fee) => fee > most ? fee : most, 0n)
 
 /** The mean base fee of the run's most expensive 24 hours. */

@@ -3,15 +3,17 @@
  */
 import { Effect, Struct } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { type LiveLimit, liveUpTo, paysUpTo } from "../../domain/fees/Liveness.ts"
+import { type LiveLimit, liveUpTo, paysUpTo, usualMarket } from "../../domain/fees/Liveness.ts"
 import type { SizingReview } from "../../rollup/config/SizingReview.ts"
-import { adviceOn, allowedWait, type Change, isLate, losesMoney } from "./Advice.ts"
+import { forecastRollup, type RollupForecast } from "../../rollup/forecast/Forecast.ts"
+import { adviceOn, allowedWait, type Change, hourlyFees, isLate, losesMoney, meanOf } from "./Advice.ts"
 import type { Outcome, Sample } from "./Books.ts"
+import { limitsIn } from "./Draft.ts"
 import { costAndRefund, gasSourceOf, livenessTermsOf, marketOf, racerCount, usualSize } from "./Market.ts"
 import type { GasSource, Market, Setting } from "./Market.ts"
 import { obstacleOf } from "./Obstacles.ts"
 import type { Engine } from "./PureEngine.ts"
-import type { Case, Study } from "./Study.ts"
+import type { Case, OwnSetting, Study } from "./Study.ts"
 
 /** The rollup of a run, with the values that `deploy` derives. Those of the fund are 0 if it has none. */
 export interface Values {
@@ -57,6 +59,8 @@ export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
   readonly obstacle: string | null
   /** With a source: what its sizes lead to, as `deploy` prints it. */
   readonly sizing?: Pick<SizingReview, "facts" | "warnings">
+  /** As `deploy` would print it at the mean base fee of the first case. */
+  readonly forecast: Omit<RollupForecast, "sizing">
   /** With two L1 providers for each node, as in the runs, and with one. */
   readonly liveUpTo: LiveLimit
   readonly liveWithOneProvider: LiveLimit
@@ -93,6 +97,14 @@ const verdictOn = (market: Market, outcome: Outcome): Verdict => ({
   losesMoney: losesMoney(outcome),
   allowedWait: allowedWait(market),
   values: valuesOf(market)
+})
+
+const forecastFor = Effect.fnUntraced(function*({ draft }: OwnSetting, market: Market): Effect.fn.Return<Answer["forecast"]> {
+  const { terms, workload } = market
+  const gasPrice = usualMarket(meanOf(hourlyFees(market)))
+  const account = yield* limitsIn(draft)
+  const forecast = forecastRollup({ terms, account, hasSource: workload !== undefined, workload, gasPrice, mindsGas: true })
+  return Struct.omit(forecast, ["sizing"])
 })
 
 const runCase = Effect.fnUntraced(function*({ name, setting }: Case, engine: Engine, onProgress: OnProgress) {
@@ -137,6 +149,7 @@ export const runStudy = Effect.fnUntraced(function*(
     hasRelay: market.hasRelay,
     obstacle,
     ...market.sizing && { sizing: Struct.pick(market.sizing, ["facts", "warnings"]) },
+    forecast: yield* forecastFor(setting, market),
     liveUpTo: limitWith(true),
     liveWithOneProvider: limitWith(false),
     paysUpTo: paysUpTo(terms, racers, provingCost),

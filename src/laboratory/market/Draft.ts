@@ -4,7 +4,7 @@
  * Many defaults depend on which fields a file names, and decoded terms no longer show that. So a change is made to the
  * JSON, which is then read again, as it will be after the team has made the same change.
  */
-import { Effect, type Option, Record, Schema } from "effect"
+import { Effect, type Option, Record, Schema, Struct } from "effect"
 import { defaulting } from "../../domain/Defaulting.ts"
 import { complete, objectWith, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { type ConfigurationUnusable, decodeDocument, type Document } from "../../platform/config/ConfigurationFile.ts"
@@ -20,6 +20,10 @@ const Fields = Schema.Struct({
   ...RollupTerms.fields,
   settling: defaulting(UpdateSize, usualUpdateSize),
   proofSystems: Schema.optionalKey(RollupFile.fields.proofSystems)
+})
+
+const WithLimits = Schema.Struct({
+  l1: Schema.Struct(Struct.pick(RollupFile.fields.l1.fields, ["dailyBudget", "dailyPayments"]))
 })
 
 export interface Draft {
@@ -41,6 +45,10 @@ export const draftOf = Effect.fnUntraced(function*(
 })
 
 export const states = ({ document }: Draft, field: string): boolean => valueAt(statedIn(document), field) !== undefined
+
+/** The daily limits of the rollup's account. The section `l1` may be unfinished, and then has none. */
+export const limitsIn = ({ document }: Draft): Effect.Effect<(typeof WithLimits.Type)["l1"]> =>
+  decodeDocument(WithLimits, document, "ignore").pipe(Effect.match({ onSuccess: ({ l1 }) => l1, onFailure: () => ({}) }))
 
 /** None if the changed file is not valid. */
 export const revised = (

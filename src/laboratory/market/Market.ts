@@ -91,6 +91,9 @@ export interface Market {
   readonly madeAt: (block: number) => number
   readonly openedAt: (block: number) => number
   readonly settleWithin: number | undefined
+  /** With the rules that `deploy` derives. */
+  readonly terms: RollupTerms
+  readonly workload: Workload | undefined
   readonly sizing: SizingReview | undefined
   /** What whole nodes know of their proofs' times beforehand. */
   readonly statedTimes: ProofTimes
@@ -314,6 +317,8 @@ export const marketOf = (given: Setting): Market => {
     rollup,
     ...blocks,
     settleWithin: terms.settleWithin && Duration.toSeconds(terms.settleWithin),
+    terms,
+    workload,
     sizing: workload && reviewSizes(workload, sizesOf(terms), wishesOf(terms, true)),
     statedTimes: statedTimesOf(source?.speed ?? {}, rollup.blockGas),
     reserve: reserveOf(terms),

@@ -98,7 +98,7 @@ ${Summary.limitsOf(answer).map(paragraph).join("\n")}
 ${answer.cases.map(adviceOf).join("")}
 ${paragraph("These values include those that `deploy` derives:")}
 ${valuesOf(answer)}
-${answer.sizing ? tableOf("words", [["forecast", "for the file", "in detail"], ...answer.sizing.facts]) : ""}
+${tableOf("words", [["forecast", "for the file", "in detail"], ...answer.forecast.facts])}
 <h2>Daily cost</h2>
 ${tableOf("figures", [Summary.headerOf(answer), ...Summary.costRows(answer)])}
 <h2>Fees and waits</h2>

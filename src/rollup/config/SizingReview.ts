@@ -26,9 +26,9 @@ export interface Wishes {
 /** The wait for which sizes are advised if a team states none, and its own sizes have none. */
 const usualWait = 3_600_000
 
-const count = (value: number): string => Math.round(value).toLocaleString("en")
+export const count = (value: number): string => Math.round(value).toLocaleString("en")
 const rough = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 3 })
-const gasText = (gas: number): string => gas < 1e6 ? `${count(gas)} gas` : `${rough(gas / 1e6)} million gas`
+export const gasText = (gas: number): string => gas < 1e6 ? `${count(gas)} gas` : `${rough(gas / 1e6)} million gas`
 const timeText = (time: number): string => time < 120_000 ? `${rough(time / 1_000)} s` : spanText(time)
 
 export const trafficText = (traffic: Traffic): string => {

@@ -9,7 +9,8 @@ import type { Traffic } from "../../domain/source/Traffic.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { proofTimesOf, readCommandManifest } from "../../proofs/command/CommandManifest.ts"
 import type { RollupTerms } from "./RollupTerms.ts"
-import type { StatedTraffic } from "../sources/SourceSection.ts"
+import type { SourceSection, StatedTraffic } from "../sources/SourceSection.ts"
+import type { Fact } from "./Fact.ts"
 import type { Wishes } from "./SizingReview.ts"
 
 /** What a key folder's manifest says of its speed. */
@@ -39,6 +40,11 @@ export const explainAssumed = ({ encodeTime, gasPerSecond, maxBlockGas }: Partia
   return assumed.length === 0 ? undefined : `${assumed.join(", ")}: state your own in the key folder's manifest`
 }
 
+export const assumedFacts = (speed: Partial<ProofSpeed>): ReadonlyArray<Fact> => {
+  const assumed = explainAssumed(speed)
+  return assumed === undefined ? [] : [["proofs", "assumed", assumed]]
+}
+
 export const trafficOf = ({ blockTime, gas }: StatedTraffic): Traffic => {
   return { blockTime: Duration.toMillis(blockTime), gas: [gas].flat() }
 }
@@ -65,3 +71,10 @@ export const workloadOf = (
   longestLead: market?.ledRuns ? 1_000 * parameters.targetLag : undefined,
   pricesDemand: price.demand
 })
+
+/** Undefined unless the traffic of a source is known. */
+export const sourceWorkload = (
+  file: RollupTerms & { readonly source?: SourceSection },
+  system: SystemLimits,
+  speed: Partial<ProofSpeed>
+): Workload | undefined => file.source?.traffic && workloadOf(file, trafficOf(file.source.traffic), system, speed)

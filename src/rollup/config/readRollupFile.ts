@@ -113,7 +113,8 @@ const ForProvers = Schema.Struct({
 
 /** Decodes a configuration that is not in a file yet. */
 export const decodeDraft = Effect.fnUntraced(function*(draft: Document, node: string) {
-  return yield* decodeRollup(yield* withSizes(yield* withValidators(draft), node), node)
+  const document = yield* withSizes(yield* withValidators(draft), node)
+  return withDefaults(2, yield* decodeRollup(document, node), statedIn(document))
 })
 
 /** Reads a rollup's configuration, and also checks what `join.json` will pass on to provers. */

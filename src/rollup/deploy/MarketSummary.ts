@@ -4,15 +4,12 @@
 import { Duration } from "effect"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { ether, gwei } from "../../domain/Ether.ts"
+import { gwei } from "../../domain/Ether.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
-import { settlementCost } from "../../domain/fees/SettlementCost.ts"
-import { day } from "../../domain/outbox/Budget.ts"
-import type { ProofSystemId } from "../../domain/Proof.ts"
 import type { Fact } from "../config/Fact.ts"
+import { sharingFacts } from "../forecast/Sharing.ts"
 import type { Refund } from "../refund/Refunds.ts"
-import { rollupConfigOf, type RollupTerms } from "../config/RollupTerms.ts"
-import type { CreationCost } from "./Rehearsal.ts"
+import type { RollupTerms } from "../config/RollupTerms.ts"
 
 export const withoutMarket = {
   problem: "NO `market` SECTION, so this rollup has no settlement fund. Provers pay L1's gas from the blocks' fees, " +
@@ -24,46 +21,18 @@ export const withoutMarket = {
 const count = (value: number | bigint): string => value.toLocaleString("en")
 const inMinutes = (seconds: number): string => seconds < 6 ? `${seconds} s` : `${Number((seconds / 60).toFixed(1))} min`
 
-/** The figures are those of `npm run bench -- market --only led-dead --seed 211 --runs 1`. */
-const leadFacts = (leadTime: number): ReadonlyArray<Fact> => [
-  ["  lead time", inMinutes(leadTime), "for the leader of a run. No one can remove a dead leader"],
-  ["  1 of 4 dead", "40 %", "more for a prover that withholds proofs, in a simulation; honest ones keep 73 %"],
-  ["  3 of 6 dead", "92 %", "more for that prover; honest ones keep 48 %"]
-]
-
-/**
- * Facts about terms whose market rules are complete.
- *
- * @param batchTime with a source, the mean milliseconds between its batches
- */
-export const summariseMarket = (
-  terms: RollupTerms,
-  system: ProofSystemId,
-  { baseFee, priorityFee }: Pick<CreationCost, "baseFee" | "priorityFee">,
-  batchTime?: number
-): ReadonlyArray<Fact> => {
-  const blocks = batchTime === undefined ? "blocks" : "batches"
+/** Facts about terms whose market rules are complete. */
+export const summariseMarket = (terms: RollupTerms, hasSource: boolean): ReadonlyArray<Fact> => {
   const { blocksPerUpdate, maxBlocks } = terms.settling
   const rules = rulesOf(terms.parameters)
-  const blockTime = Duration.toMillis(terms.blockTime)
-  const { settlementGas } = rollupConfigOf(terms, system)
-  const blocksADay = BigInt(Math.ceil(day / (batchTime ?? blockTime)))
-  const gasADay = (fee: bigint): string => {
-    // The fund refunds at the base fee, but the poster also pays a tip.
-    const { refund } = settlementCost(rules, settlementGas, fee)
-    const { checkpoint } = settlementCost(rules, settlementGas, fee + priorityFee)
-    return ether(blocksADay * (checkpoint + refund))
-  }
-  const [highest, patience] = [rules.refundMaxBaseFee, patienceFor(blocksPerUpdate, blockTime) / 1_000]
-  const price = `${gwei(baseFee)} and a tip of ${gwei(priorityFee)}`
+  const patience = patienceFor(blocksPerUpdate, Duration.toMillis(terms.blockTime)) / 1_000
+  const lead: Fact = ["  lead time", inMinutes(rules.leadTime ?? 0), "in which only the leader of a run may settle it"]
   return [
-    ["cost a day", gasADay(baseFee), `for refunds and checkpoints of ${count(blocksADay)} ${blocks}, at ${price}`],
-    ["  in a spike", gasADay(highest), `at ${gwei(highest)}, the highest base fee that the fund refunds`],
-    [`  empty ${blocks}`, ether(blocksADay * rules.minPot), `more at most: the fund fills pots to ${ether(rules.minPot)}`],
-    ["update", `${blocksPerUpdate} ${blocks}`, `and up to ${maxBlocks} after a delay`],
+    ["update", `${blocksPerUpdate} ${hasSource ? "batches" : "blocks"}`, `and up to ${maxBlocks} after a delay`],
     ["  provers wait", inMinutes(patience), "at most for a full update"],
-    ...rules.leadTime ? leadFacts(rules.leadTime) : [],
-    ["  flags count", inMinutes(rules.signalIdle), "after the last update"]
+    ...rules.leadTime ? [lead] : [],
+    ["  flags count", inMinutes(rules.signalIdle), "after the last update"],
+    ...sharingFacts(rules)
   ]
 }
 

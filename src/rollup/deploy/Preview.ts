@@ -8,11 +8,13 @@ import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFaile
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
+import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import type { TermChanges } from "../../domain/source/Terms.ts"
 import { likelyMistakes } from "../config/Mistakes.ts"
-import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
 import { trafficWarnings } from "../config/TrafficReview.ts"
-import { explainAssumed, sizesOf, trafficOf, wishesOf, workloadOf } from "../config/Workload.ts"
+import { assumedFacts, sourceWorkload } from "../config/Workload.ts"
+import { changedBy, forecastRollup, type Plan, type RollupForecast } from "../forecast/Forecast.ts"
+import { presentGasPrice } from "../forecast/GasPrice.ts"
 import type { Refund } from "../refund/Refunds.ts"
 import { advanceOf, reserveOf, type RollupTerms } from "../config/RollupTerms.ts"
 import type { SourceFinding } from "../sources/SourceCheck.ts"
@@ -68,16 +70,20 @@ const warningsOf = ({ l1: { chainId, maxFeePerGas }, market }: Deployable["file"
     : []
 }
 
-/** Undefined unless the traffic of a source is known. */
-const sizingOf = ({ file, options, speed, systems }: Deployable, changes: TermChanges): SizingReview | undefined => {
-  if (file.source?.traffic === undefined) return undefined
-  const workload = workloadOf(file, trafficOf(file.source.traffic), systems[0], speed)
-  const review = reviewSizes(workload, sizesOf({ ...file, ...changes.at(-1) }), wishesOf(file, !isDevelopmentChain(options.chainId)))
-  const assumed = explainAssumed(speed)
-  return assumed === undefined ? review : { ...review, facts: [...review.facts, ["  assumed", "", assumed]] }
+const forecastOf = (rollup: Deployable, changes: TermChanges, gasPrice: GasMarket): RollupForecast => {
+  const { file, options, speed, systems } = rollup
+  const plan: Plan = {
+    terms: file,
+    account: file.l1,
+    hasSource: file.source !== undefined,
+    workload: sourceWorkload(file, systems[0], speed),
+    gasPrice,
+    mindsGas: !isDevelopmentChain(options.chainId)
+  }
+  return forecastRollup(changedBy(plan, changes.at(-1)))
 }
 
-function* factsOf({ file, options }: Deployable, cost: CreationCost, batchTime: number | undefined): Generator<Fact> {
+function* factsOf({ file, options }: Deployable, cost: CreationCost): Generator<Fact> {
   const { baseFee, contracts, gas, maxFeePerGas, wei } = cost
   const [reserve, advance, first] = [reserveOf(file), advanceOf(file), file.source?.start]
   const size = `${gas.toLocaleString("en")} gas of ${contracts === 1 ? "1 contract" : `${contracts} contracts`}`
@@ -86,7 +92,7 @@ function* factsOf({ file, options }: Deployable, cost: CreationCost, batchTime: 
   yield ["  gas", roughEther(wei), `for ${size}; at most ${roughEther(gas * maxFeePerGas)} if the price rises`]
   yield ["  reserve", ether(reserve), "into the protocol reserve"]
   if (advance > 0n) yield ["  advance", ether(advance), "into the settlement fund; it cannot be taken back"]
-  if (file.market !== undefined) yield* summariseMarket(file, options.verifiers[0].system, cost, batchTime)
+  if (file.market !== undefined) yield* summariseMarket(file, file.source !== undefined)
   if (first !== undefined) yield ["starts at", `block ${first.height}`, first.hash]
 }
 
@@ -102,16 +108,19 @@ export const showPreview = (
     const show = yield* ShowPreview
     const governance = yield* reviewGovernance(rollup)
     const { file, options, systems } = rollup
-    const sizing = sizingOf(rollup, changes)
+    const forecast = forecastOf(rollup, changes, cost ?? (yield* presentGasPrice(file.l1)))
+    const { sizing } = forecast
     const batchTime = file.source && (sizing?.usual.batch.time ?? Duration.toMillis(file.blockTime))
-    const costs = cost && [...factsOf(rollup, cost, batchTime), ...findings.flatMap(sourceFact), ...summariseRefunds(refunds, systems)]
-    const facts = [...sizing?.facts ?? [], ...costs ?? [], ...governance.facts]
+    const costs = cost && [...factsOf(rollup, cost), ...findings.flatMap(sourceFact), ...summariseRefunds(refunds, systems)]
+    const assumed = sizing === undefined ? [] : assumedFacts(rollup.speed)
+    const facts = [...forecast.facts, ...assumed, ...costs ?? [], ...governance.facts]
     const baseFee = isDevelopmentChain(options.chainId) ? undefined : cost?.baseFee
     const warnings = [
       ...findings.flatMap(sourceWarning),
       ...options.verifiers.some(({ system }) => system === "ultrahonk") ? [barretenbergFault] : [],
       ...yield* trafficWarnings(rollup.path, rollup.node),
       ...sizing?.warnings ?? [],
+      ...forecast.warnings,
       ...cost === undefined ? [] : yield* likelyMistakes(file, rollup.at),
       ...warningsOf(file),
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],

@@ -1,5 +1,6 @@
 /**
- * What `lignum terms` knows of a rollup: the team's files, and the validators' answers. It needs no key and no L1.
+ * What `lignum terms` knows of a rollup: the team's files, and the validators' answers. It needs no key, and
+ * asks L1 only for the price of gas.
  */
 import type { NodeServices } from "@effect/platform-node/NodeServices"
 import { Effect, type FileSystem, Schema } from "effect"
@@ -7,13 +8,14 @@ import { dirname, resolve } from "node:path"
 import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
 import { askJson, layerHttp } from "../../chains/ledger/RemoteLedger.ts"
 import { Batch } from "../../domain/source/Batch.ts"
-import type { TermChange, TermChanges } from "../../domain/source/Terms.ts"
+import type { TermChanges } from "../../domain/source/Terms.ts"
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { ConfigurationUnusable, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
-import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
-import { readSpeed, sizesOf, wishesOf, workloadOf } from "../config/Workload.ts"
+import { readSpeed, workloadOf } from "../config/Workload.ts"
+import type { Plan } from "../forecast/Forecast.ts"
+import { presentGasPrice } from "../forecast/GasPrice.ts"
 import { readTermsIfAny, termsBeside } from "./TermsFile.ts"
 import { askTerms, type ValidatorTerms } from "./ValidatorTerms.ts"
 
@@ -69,16 +71,16 @@ export const surveyTerms = (config: string): Effect.Effect<Survey, Configuration
     return { ...known, recent: recentIn(yield* Effect.orElseSucceed(page, () => [])) }
   }).pipe(Effect.provide(layerHttp))
 
-/** What the batches of a change lead to, as `deploy` would say it. Undefined without traffic, or without the keys. */
-export const reviewChange = (
+/** What a forecast needs, with the first terms and the recent traffic. Undefined without traffic, or without the keys. */
+export const readPlan = (
   config: string,
-  { join: { rollup, settling }, recent }: Survey,
-  change: TermChange
-): Effect.Effect<SizingReview | undefined, never, NodeServices> =>
+  { join: { rollup: { checkpointInterval, parameters }, settling }, recent }: Survey
+): Effect.Effect<Plan | undefined, never, NodeServices> =>
   Effect.gen(function*() {
     if (recent === undefined) return undefined
     const file = yield* readRollupFile(config)
     const keys = resolve(dirname(config), file.proofSystems[0].keys)
     const workload = workloadOf(file, recent.traffic, yield* readSystem(keys), yield* readSpeed(keys))
-    return reviewSizes(workload, sizesOf({ ...rollup, ...change, settling }), wishesOf(file, false))
+    const terms = { ...file, checkpointInterval, parameters, settling }
+    return { terms, account: file.l1, hasSource: true, workload, gasPrice: yield* presentGasPrice(file.l1), mindsGas: false }
   }).pipe(Effect.orElseSucceed(() => undefined))

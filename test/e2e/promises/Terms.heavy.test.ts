@@ -53,7 +53,7 @@ it.live.skipIf(!hasRevision(revision))(`a node of ${revision} settles stored, co
 
     const values = ["--floor", "200 gwei", "--block-time", "24s", "--block-gas", "50000"]
     expect((yield* terms("change", ...values, "--from-batch", "6")).stderr).toContain("already have batch 6")
-    expect((yield* terms("change", ...values, "--dry-run")).stdout).toMatch(/307 +200 gwei[^]*stay as they were deployed/)
+    expect((yield* terms("change", ...values, "--dry-run")).stdout).toMatch(/307 +200 gwei[^]*cost a day +[\d.]+ ETH[^]*stay as they were deployed/)
     expect((yield* terms("change", "--block-gas", "2000000000", "--dry-run")).stderr).toContain("`maxBlockGas`")
     expect(existsSync(at("terms.json"))).toBe(false)
     expect(yield* terms("change", ...values, "--from-batch", "7", "--json")).toMatchObject({ code: 0 })

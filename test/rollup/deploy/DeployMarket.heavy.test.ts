@@ -26,7 +26,7 @@ describe("lignum deploy with a market", () => {
       const log = []
       const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
       yield* Effect.provide(deployRollup(at("rollup.json"), true), logger)
-      assert.match(log.join("\n"), /1\.7\d+ ETH into the settlement fund[^]* at 200 gwei[^]*\nupdate: 64 blocks/)
+      assert.match(log.join("\n"), /prover fees: 1\.584 ETH[^]* at 200 gwei[^]*1\.7\d+ ETH into the settlement fund[^]*\nupdate: 64 blocks/)
       assert.strictEqual(yield* sent, 0)
 
       const joinFile = yield* deploy

@@ -1,0 +1,57 @@
+/**
+ * What follows from the answers to `lignum configure`, before it writes them.
+ */
+import { Effect, type FileSystem } from "effect"
+import { ProverPrice } from "../../domain/Amount.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { assumedSpeed } from "../../domain/source/Sizing.ts"
+import { readSystem } from "../../proofs/KeyFolder.ts"
+import type { Fact } from "../../rollup/config/Fact.ts"
+import { applyMarket } from "../../rollup/config/MarketChecks.ts"
+import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
+import type { RollupFile } from "../../rollup/config/RollupFile.ts"
+import { assumedFacts, readSpeed, sourceWorkload } from "../../rollup/config/Workload.ts"
+import { forecastRollup } from "../../rollup/forecast/Forecast.ts"
+import { presentGasPrice } from "../../rollup/forecast/GasPrice.ts"
+import { sharingFacts } from "../../rollup/forecast/Sharing.ts"
+import { priceForWorkers } from "../../rollup/forecast/WorkerPrice.ts"
+
+interface DraftPreview {
+  readonly facts: ReadonlyArray<Fact>
+  readonly warnings: ReadonlyArray<string>
+}
+
+/** The draft's sizes do not depend on its price, so they stay. */
+export const withWorkerPrice = Effect.fnUntraced(function*(
+  draft: RollupFile,
+  keys: string,
+  hourlyCost: bigint
+): Effect.fn.Return<RollupFile> {
+  const speed = { ...assumedSpeed, ...yield* readSpeed(keys) }
+  const floor = ProverPrice.make(priceForWorkers(hourlyCost, speed, draft.blockGas, draft.parameters.shares))
+  return { ...draft, price: { ...draft.price, floor } }
+})
+
+/** Fails if the contracts would refuse the values. */
+export const previewDraft = Effect.fnUntraced(function*(
+  draft: RollupFile,
+  keys: string
+): Effect.fn.Return<DraftPreview, Error, FileSystem.FileSystem> {
+  const system = yield* readSystem(keys)
+  const speed = yield* readSpeed(keys)
+  yield* applyMarket("these answers", draft, system)
+  const terms = withExpectedRules(draft, system)
+  const { facts, sizing, warnings } = forecastRollup({
+    terms,
+    account: draft.l1,
+    hasSource: true,
+    workload: sourceWorkload(terms, system, speed),
+    gasPrice: yield* presentGasPrice(draft.l1),
+    mindsGas: !isDevelopmentChain(draft.l1.chainId)
+  })
+  return {
+    facts: [...facts, ...assumedFacts(speed), ...sharingFacts(rulesOf(terms.parameters))],
+    warnings: [...sizing?.warnings ?? [], ...warnings]
+  }
+})

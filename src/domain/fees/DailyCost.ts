@@ -1,0 +1,60 @@
+/**
+ * What a day takes from the account that pays for a rollup. Amounts are in wei.
+ *
+ * Example: a chain uses 45 million gas every 2 seconds, and pays 0.1 gwei for each unit. Its prover fees are 194.4 ETH
+ * a day. At a base fee of 1 gwei, its 38 updates and checkpoints add less than 0.1 ETH.
+ */
+import { min } from "effect/BigInt"
+import { type MarketRules, refundDue, topUpDue } from "../contracts/MarketRules.ts"
+import type { GasMarket } from "../outbox/GasPolicy.ts"
+import { depositBatch } from "./FundDeposit.ts"
+import { postingGas } from "./ReceiptGas.ts"
+import { averaged } from "./RefundSizing.ts"
+
+/** What a mean day brings. The counts need not be whole numbers. */
+export interface DailyLoad {
+  readonly blocks: number
+  readonly checkpoints: number
+  readonly updates: number
+  readonly proverGas: number
+}
+
+export interface DailyCost {
+  readonly proverFees: bigint
+  /** What the settlement fund adds to small pots, and what it refunds for the gas of updates (RW-11). */
+  readonly topUps: bigint
+  readonly refunds: bigint
+  /** The gas of the account's own transactions: checkpoints, payments and deposits. */
+  readonly posting: bigint
+  readonly total: bigint
+}
+
+export interface CostTerms {
+  /** Of a unit of prover gas. */
+  readonly price: bigint
+  readonly rules: MarketRules
+  readonly checkpointInterval: number
+}
+
+const million = 1_000_000
+
+const times = (amount: bigint, count: number): bigint => amount * BigInt(Math.round(count * million)) / BigInt(million)
+
+export const dailyCost = (load: DailyLoad, terms: CostTerms, { baseFee, priorityFee }: GasMarket): DailyCost => {
+  const { blocks, checkpoints, updates } = load
+  const rules = averaged(terms.rules, terms.checkpointInterval)
+  const proverFees = times(terms.price, load.proverGas)
+  const topUps = times(topUpDue(rules, times(terms.price, load.proverGas / blocks)), blocks)
+  // Provers send a partial update only once the fund refunds it in full.
+  const refund = refundDue(rules, Math.round(blocks / updates), baseFee, BigInt(rules.updateInterval))
+  const refunds = times(refund, updates)
+
+  const fromFund = topUps + refunds
+  const paymentGas = proverFees > 0n ? postingGas.payment : 0n
+  const depositGas = fromFund === 0n ? 0n : min(
+    postingGas.deposit * fromFund / depositBatch(rules, baseFee),
+    times(postingGas.deposit, checkpoints)
+  )
+  const posting = (times(postingGas.checkpoint + paymentGas, checkpoints) + depositGas) * (baseFee + priorityFee)
+  return { proverFees, topUps, refunds, posting, total: proverFees + fromFund + posting }
+}

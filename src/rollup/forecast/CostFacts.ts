@@ -1,0 +1,42 @@
+/**
+ * The rows that say what a day costs a rollup, and what that figure assumes.
+ */
+import { ether, gwei, shortAmount } from "../../domain/Ether.ts"
+import type { CostTerms, DailyCost, DailyLoad } from "../../domain/fees/DailyCost.ts"
+import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
+import type { Fact } from "../config/Fact.ts"
+import { count, gasText } from "../config/SizingReview.ts"
+
+interface Costs {
+  readonly cost: DailyCost
+  /** At the highest base fee that the settlement fund refunds. Undefined without a fund. */
+  readonly inSpike: DailyCost | undefined
+  readonly costTerms: CostTerms
+  readonly gasPrice: GasMarket
+  readonly load: DailyLoad
+  /** Whether the load follows from a chain's traffic. */
+  readonly isMeasured: boolean
+  readonly hasSource: boolean
+}
+
+export function* costFacts(costs: Costs): Generator<Fact> {
+  const { cost, costTerms: { price, rules }, gasPrice, inSpike, load } = costs
+  const blocks = costs.hasSource ? "batches" : "blocks"
+  const work = costs.isMeasured ? gasText(load.proverGas) : `${count(load.blocks)} half-full ${blocks}`
+  const fees = `a base fee of ${gwei(gasPrice.baseFee, 3)} and a priority fee of ${gwei(gasPrice.priorityFee, 3)}`
+  const gas = cost.posting + cost.refunds
+  const payer = inSpike === undefined ? ". Provers pay for updates" : ` and ${count(load.updates)} refunded updates`
+  yield ["cost a day", ether(cost.total), `in total, at ${fees}`]
+  yield ["  prover fees", ether(cost.proverFees), `for ${work}, at the floor of ${shortAmount(price)} for each unit`]
+  yield ["  L1 gas", ether(gas), `for ${count(load.checkpoints)} checkpoints${payer}`]
+  if (rules.minPot > 0n) {
+    const most = shortAmount(rules.minPot * BigInt(Math.ceil(load.blocks)))
+    const note = `the fund fills each pot to ${shortAmount(rules.minPot)}: ${most} if all ${blocks} are empty`
+    yield ["  small pots", ether(cost.topUps), note]
+  }
+  if (inSpike !== undefined) {
+    const note = `in total, at ${gwei(rules.refundMaxBaseFee)}, the highest base fee that the fund refunds`
+    yield ["cost in a spike", ether(inSpike.total), note]
+  }
+  yield ["L1's fork", "Osaka", "is assumed. After Amsterdam, a checkpoint takes about 40 % more gas"]
+}

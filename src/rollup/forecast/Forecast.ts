@@ -1,0 +1,83 @@
+/**
+ * The one forecast of a rollup, which `configure`, `deploy`, `terms` and `simulate` all print: its batches, its wait,
+ * what a day costs, and whether the daily limits allow that. Pure.
+ */
+import { Duration } from "effect"
+import { ProverPrice } from "../../domain/Amount.ts"
+import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
+import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
+import { forecast, type Workload } from "../../domain/source/Sizing.ts"
+import type { TermChange } from "../../domain/source/Terms.ts"
+import { day } from "../../domain/SpanText.ts"
+import type { Fact } from "../config/Fact.ts"
+import type { RollupFile } from "../config/RollupFile.ts"
+import type { RollupTerms } from "../config/RollupTerms.ts"
+import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
+import { sizesOf, wishesOf } from "../config/Workload.ts"
+import { costFacts } from "./CostFacts.ts"
+import { limitFacts, limitsOn, limitWarnings } from "./DailyLimits.ts"
+
+export interface Plan {
+  /** With complete market rules. */
+  readonly terms: RollupTerms
+  readonly account: Pick<RollupFile["l1"], "dailyBudget" | "dailyPayments">
+  readonly hasSource: boolean
+  /** Undefined unless the traffic of a source is known. The forecast then counts half-full blocks. */
+  readonly workload: Workload | undefined
+  readonly gasPrice: GasMarket
+  /** Whether to warn of sizes that waste gas. */
+  readonly mindsGas: boolean
+}
+
+export interface RollupForecast {
+  readonly cost: DailyCost
+  readonly sizing: SizingReview | undefined
+  readonly facts: ReadonlyArray<Fact>
+  /** Name the daily limits that the cost exceeds. Those of the sizes are in `sizing`. */
+  readonly warnings: ReadonlyArray<string>
+}
+
+/** The plan from a change in `terms.json` on. The contracts keep their rules. */
+export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
+  if (change === undefined) return plan
+  const { blockGas, blockTime, floor } = change
+  const price = { ...plan.terms.price, floor: ProverPrice.make(floor) }
+  return { ...plan, terms: { ...plan.terms, blockGas, blockTime, price } }
+}
+
+const loadOf = ({ terms, workload }: Plan): DailyLoad => {
+  const usual = workload && forecast(workload, sizesOf(terms))
+  const { gas, time } = usual?.batch ?? { gas: terms.blockGas / 2, time: Duration.toMillis(terms.blockTime) }
+  const blocks = day / time
+  return {
+    blocks,
+    checkpoints: blocks / terms.checkpointInterval,
+    updates: usual?.updatesADay ?? blocks / terms.settling.blocksPerUpdate,
+    proverGas: blocks * gas
+  }
+}
+
+const costTermsOf = ({ terms: { checkpointInterval, parameters, price } }: Plan): CostTerms => {
+  return { price: price.floor, rules: rulesOf(parameters), checkpointInterval }
+}
+
+export const costOf = (plan: Plan, baseFee: bigint = plan.gasPrice.baseFee): DailyCost => {
+  return dailyCost(loadOf(plan), costTermsOf(plan), { ...plan.gasPrice, baseFee })
+}
+
+export const forecastRollup = (plan: Plan): RollupForecast => {
+  const { account, gasPrice, hasSource, mindsGas, terms, workload } = plan
+  const sizing = workload && reviewSizes(workload, sizesOf(terms), wishesOf(terms, mindsGas))
+  const cost = costOf(plan)
+  const inSpike = hasFund(terms.parameters) ? costOf(plan, rulesOf(terms.parameters).refundMaxBaseFee) : undefined
+  const limits = limitsOn({ ...account, ...terms.price })
+  const assumed = { costTerms: costTermsOf(plan), gasPrice, load: loadOf(plan), isMeasured: sizing !== undefined }
+  const costs = costFacts({ ...assumed, cost, hasSource, inSpike })
+  return {
+    cost,
+    sizing,
+    facts: [...sizing?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike)],
+    warnings: limitWarnings(limits, cost)
+  }
+}
