@@ -33,7 +33,7 @@ const durationsCheck = ({ durations, timeouts }: CommandManifest): Check => {
     const [usual, limit] = [durations?.[request], timeouts[request]]
     if (usual === undefined || Duration.isLessThan(usual, limit)) return []
     return `\`durations.${request}\` is ${Duration.format(usual)}, ` +
-      `but \`timeouts.${request}\` ends the request after ${Duration.format(limit)}`
+      `but \`timeouts.${request}\` ends a first attempt after ${Duration.format(limit)}`
   })
   return {
     subject: "the manifest's durations",

@@ -24,7 +24,7 @@ export interface ProofSpeed {
   /** The time of the proof for L1. */
   readonly encodeTime: number
   readonly maxBlockGas: number
-  /** A node ends the proof of a batch after this time. */
+  /** A node ends its first attempt at a batch's proof after this time. */
   readonly timeLimit?: number
 }
 

@@ -19,11 +19,11 @@ import { MaxProofBytes } from "../ProofFiles.ts"
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
 const Timeouts = Schema.Struct({
-  prove: field("The longest time for a block's proof", defaulting(Timeout, Duration.hours(1))),
+  prove: field("The time for the first attempt at a block's proof", defaulting(Timeout, Duration.hours(1))),
   verify: field("The longest time for a verification", defaulting(Timeout, Duration.seconds(30))),
-  encode: field("The longest time for the proof that L1 gets", defaulting(Timeout, Duration.minutes(10))),
+  encode: field("The time for the first attempt at the proof that L1 gets", defaulting(Timeout, Duration.minutes(10))),
   // The rest is for protocol 2.
-  merge: field("The longest time for a merge", defaulting(Timeout, Duration.hours(1))),
+  merge: field("The time for the first attempt at a merge", defaulting(Timeout, Duration.hours(1))),
   start: field("The longest time until the command is ready", defaulting(Timeout, Duration.minutes(10))),
   cancel: field("The longest time to answer a cancelled request", defaulting(Timeout, Duration.minutes(1))),
   silence: field(

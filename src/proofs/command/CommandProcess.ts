@@ -9,6 +9,7 @@ import type { OnProgress } from "../ProofSystem.ts"
 import type { CommandSettings } from "./CommandProver.ts"
 import { Conversation } from "./Conversation.ts"
 import { type Answer, cancelLine, type Progress, type Request, requestLine, type Role, startLine } from "./Messages.ts"
+import { limitOfRequest } from "./RequestLimit.ts"
 
 /** The process gives no more answers. */
 export class ProcessLost extends Schema.TaggedError<ProcessLost>()("ProcessLost", {
@@ -55,7 +56,7 @@ export const startProcess = Effect.fnUntraced(function*(
   { command, keys, niceness, recycleAfter = Infinity, role, system, timeouts, workers }: ProcessOptions
 ): Effect.fn.Return<CommandProcess, ProcessLost, Scope.Scope> {
   const { now } = yield* SteadyTime.make
-  const conversation = new Conversation(timeouts, now())
+  const conversation = new Conversation({ keys, timeouts }, now())
   const changed = yield* Queue.sliding<void>(1)
   const ready = yield* Deferred.make<void>()
   const spent = yield* Deferred.make<void>()
@@ -102,7 +103,7 @@ export const startProcess = Effect.fnUntraced(function*(
       const { deadline } = conversation
       if (deadline === undefined) yield* Queue.take(changed)
       else if (deadline.at > now()) yield* Effect.timeoutOption(Queue.take(changed), deadline.at - now())
-      else return lose(`${deadline.reason}; \`timeouts.${deadline.limit}\` in ${keys}/manifest.json can allow more`, false)
+      else return lose(deadline.reason, false)
     }
   })
 
@@ -110,8 +111,9 @@ export const startProcess = Effect.fnUntraced(function*(
   const open = Effect.fnUntraced(function*(request: Request) {
     const answer = yield* Deferred.make<Answer>()
     const progress = yield* Queue.sliding<Progress>(1)
+    const limit = yield* limitOfRequest({ keys, timeouts }, request.request)
     if (Deferred.isDoneUnsafe(lost) || conversation.asked >= mostRequests) return undefined
-    const id = conversation.open(request.request, {
+    const id = conversation.open(request.request, limit, {
       onAnswer: (message) => Deferred.doneUnsafe(answer, Exit.succeed(message)),
       onProgress: (message) => Queue.offerUnsafe(progress, message)
     }, now())

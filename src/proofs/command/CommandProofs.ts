@@ -9,7 +9,7 @@ import { type BinaryBlock, type BlockClaim, bundledBinaryProofs } from "../Bundl
 import type { KeyFileError } from "../keys/CircuitManifest.ts"
 import { mergedProofs, type ProvenRange, type RangeClaim, rangeClaim } from "../MergedProofs.ts"
 import { usualProofLimit } from "../ProofFiles.ts"
-import { ProofSystem, usualTimeLimit } from "../ProofSystem.ts"
+import { ProofSystem } from "../ProofSystem.ts"
 import { type CommandManifest, proofTimesOf, readCommandManifest } from "./CommandManifest.ts"
 import type { CommandProver, CommandSettings } from "./CommandProver.ts"
 import { oneShotProver } from "./OneShotProver.ts"
@@ -77,17 +77,12 @@ const claimOf = ({ parentHash, ...leaf }: BlockClaim): RangeClaim => rangeClaim(
 
 const rangeOf = ({ proof, statement }: BinaryBlock): ProvenRange => ({ statement: claimOf(statement), proof })
 
-/** A job's limit ends nothing that the manifest allows. A request may wait for those of all other workers. */
-const timeLimitFor = ({ encode, merge, prove, start }: CommandManifest["timeouts"], workers: number): Duration.Duration =>
-  Duration.max(usualTimeLimit, Duration.sum(start, Duration.times([prove, merge, encode].reduce((a, b) => Duration.max(a, b)), workers + 2)))
-
 const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) {
   const { manifest, prover: { encode, merge, prove, restart, verify } } = yield* openCommand(options)
   const { maxBlocks, maxHeaders, maxProofBytes, memory, merges, system: id, verifyingKeys } = manifest
   const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders, maxProofBytes, memory }
-  const timeLimit = timeLimitFor(manifest.timeouts, options.workers)
-  // The manifest limits each request to the verifier, and one verification may make many.
-  const timeLimits = { timeLimit, verifyLimit: Duration.infinity, usualTimes: proofTimesOf(manifest), gasPerSecond: manifest.gasPerSecond }
+  // Each request has its limit (`RequestLimit.ts`), and one job or verification may make many.
+  const timeLimits = { timeLimit: Duration.infinity, verifyLimit: Duration.infinity, usualTimes: proofTimesOf(manifest), gasPerSecond: manifest.gasPerSecond }
   const complete = (system: ProofSystem["Service"]): ProofSystem["Service"] => ({
     ...system,
     ...timeLimits,

@@ -6,6 +6,7 @@ import { Duration, Option, Result, Schema } from "effect"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Timeouts } from "./CommandManifest.ts"
 import { type Answer, CommandLine, type Progress, type Request } from "./Messages.ts"
+import { manifestRemark, type RequestLimit } from "./RequestLimit.ts"
 
 /** Who waits for a request. */
 export interface Listener {
@@ -16,6 +17,7 @@ export interface Listener {
 interface OpenRequest {
   readonly kind: Request["request"]
   readonly listener: Listener
+  readonly limit: RequestLimit
   /** When it became the oldest open request, or last got further. */
   turnSince: number
   /** The highest progress that it has reported. */
@@ -26,14 +28,18 @@ interface OpenRequest {
 /** The time at which the process counts as hung, and why. */
 export interface Deadline {
   readonly at: number
-  readonly limit: keyof Timeouts
   readonly reason: string
 }
 
 const decodeLine = Schema.decodeUnknownOption(CommandLine)
 
+const deadlineOf = (since: number, { remark, within }: RequestLimit, fault: string): Deadline => {
+  return { at: since + Duration.toMillis(within), reason: `${fault} ${Duration.format(within)}${remark}` }
+}
+
 export class Conversation {
   readonly #timeouts: Timeouts
+  readonly #keys: string
   readonly #startedAt: number
   /** By id, oldest first. */
   readonly #open = new Map<number, OpenRequest>()
@@ -41,7 +47,8 @@ export class Conversation {
   #asked = 0
   #ready = false
 
-  constructor(timeouts: Timeouts, now: number) {
+  constructor({ keys, timeouts }: { readonly keys: string; readonly timeouts: Timeouts }, now: number) {
+    this.#keys = keys
     this.#timeouts = timeouts
     this.#startedAt = now
     this.#heardAt = now
@@ -61,9 +68,9 @@ export class Conversation {
   }
 
   /** Notes a new request, and returns its id. */
-  open(kind: Request["request"], listener: Listener, now: number): number {
+  open(kind: Request["request"], limit: RequestLimit, listener: Listener, now: number): number {
     if (this.isIdle) this.#heardAt = now
-    this.#open.set(++this.#asked, { kind, listener, turnSince: now, furthest: 0, cancelledAt: undefined })
+    this.#open.set(++this.#asked, { kind, limit, listener, turnSince: now, furthest: 0, cancelledAt: undefined })
     return this.#asked
   }
 
@@ -114,9 +121,9 @@ export class Conversation {
     if (!this.#ready) return this.#after(this.#startedAt, "start", "it was not ready within")[0]
     const [oldest] = this.#open.values()
     if (oldest === undefined) return undefined
-    const { cancelledAt, kind, turnSince } = oldest
+    const { cancelledAt, kind, limit, turnSince } = oldest
     return [
-      ...this.#after(turnSince, kind, `it did not answer \`${kind}\` within`),
+      deadlineOf(turnSince, limit, `it did not answer \`${kind}\` within`),
       ...this.#after(this.#heardAt, "silence", "it was silent for"),
       ...cancelledAt === undefined ? [] : this.#after(Math.max(cancelledAt, turnSince), "cancel", "it ignored a cancel for")
     ].reduce((first, next) => next.at < first.at ? next : first)
@@ -124,7 +131,6 @@ export class Conversation {
 
   #after(since: number, limit: keyof Timeouts, fault: string): ReadonlyArray<Deadline> {
     const within = this.#timeouts[limit]
-    if (within === undefined) return []
-    return [{ at: since + Duration.toMillis(within), limit, reason: `${fault} ${Duration.format(within)}` }]
+    return within === undefined ? [] : [deadlineOf(since, { within, remark: manifestRemark(this.#keys, limit) }, fault)]
   }
 }

@@ -11,6 +11,7 @@ import type { ProvenRange, RangeClaim } from "../MergedProofs.ts"
 import { ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
 import { awaitMemory, type CommandProver, type CommandSettings } from "./CommandProver.ts"
 import { LocalWitness, localWitness } from "./LocalWitness.ts"
+import { limitOfRequest } from "./RequestLimit.ts"
 
 /** How much of a wrong answer is shown, in characters. */
 const shownOutput = 200
@@ -36,14 +37,14 @@ const blockOf = ({ proof, statement }: ProvenRange): ProvenBlock => ({ statement
 
 export const oneShotProver = Effect.fnUntraced(
   function*(settings: CommandSettings): Effect.fn.Return<CommandProver> {
-    const { command, keys, maxProofBytes, niceness, system: id, timeouts } = settings
+    const { command, keys, maxProofBytes, niceness, system: id } = settings
     const verifying = yield* Semaphore.make(os.availableParallelism())
 
     /** Runs the command for one request. Everything but a documented answer is a fault of this host. */
     const ask = Effect.fnUntraced(
       function*<A>(request: typeof Request.Type, answer: Schema.Codec<A, string>) {
         const { request: kind } = request
-        const within = timeouts[kind]
+        const { remark, within } = yield* limitOfRequest(settings, kind)
         const result = yield* runProgram(command, {
           input: encodeRequest(request),
           folder: keys,
@@ -53,12 +54,7 @@ export const oneShotProver = Effect.fnUntraced(
         }).pipe(
           Effect.timeoutOrElse({
             duration: within,
-            orElse: () =>
-              Effect.fail(
-                new ProgramFailed({
-                  reason: `it did not answer within ${Duration.format(within)}; \`timeouts.${kind}\` in ${keys}/manifest.json can allow more`
-                })
-              )
+            orElse: () => new ProgramFailed({ reason: `it did not answer within ${Duration.format(within)}${remark}` })
           })
         )
         if (result.exitCode !== 0) return yield* new ProgramFailed({ reason: explainEnd(result) })

@@ -103,7 +103,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           if (system !== undefined) yield* restarts.restartIfFailing(system, attempt)
           const stored = attempt === 1 ? undefined : Option.getOrUndefined(yield* jobs.get(job))
           const limit = timeLimitOf(timeLimit, system, stored?.attempts ?? [])
-          const output = yield* withTimeLimit({ subject: spec.subject, limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
+          const output = yield* withTimeLimit({ subject: spec.subject, ...limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
             measureProof(spec.kind)
           )

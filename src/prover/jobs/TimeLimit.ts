@@ -3,9 +3,16 @@
  * of progress, so a proof that keeps reporting may take any time.
  */
 import { Duration, Effect, Option, Queue } from "effect"
+import { AttemptLimit, type RequestLimit } from "../../proofs/command/RequestLimit.ts"
 import { type OnProgress, type ProofSystem, ProvingFailed, usualTimeLimit } from "../../proofs/ProofSystem.ts"
 import { WitnessFiles } from "../../proofs/WitnessFile.ts"
 import type { Attempt } from "./Jobs.ts"
+
+interface JobLimit {
+  readonly limit: Duration.Duration
+  /** Takes the limit in a command's manifest. */
+  readonly ofRequest?: (usual: Duration.Duration) => RequestLimit
+}
 
 /** The most times that a default limit doubles. */
 const mostDoublings = 3
@@ -14,8 +21,9 @@ const mostDoublings = 3
 const ranOut = "without progress; `proving.timeLimit` can allow more"
 
 /**
- * The limit of an attempt. A default doubles with each attempt that it has ended, in case the proof was only slow.
- * Other failures do not count: after a few crashes, a hang would otherwise hold up the job eight times as long.
+ * The limit of an attempt, and the rule for its requests to a command. A default doubles with each attempt that it has
+ * ended, in case the proof was only slow. Other failures do not count: after a few crashes, a hang would otherwise hold
+ * up the job eight times as long.
  *
  * @param configured the setting `proving.timeLimit`
  */
@@ -23,14 +31,18 @@ export const timeLimitOf = (
   configured: Duration.Duration | undefined,
   system: ProofSystem["Service"] | undefined,
   earlier: ReadonlyArray<Attempt>
-): Duration.Duration => {
+): JobLimit => {
   const doublings = Math.min(earlier.filter(({ reason }) => reason.includes(ranOut)).length, mostDoublings)
-  return configured ?? Duration.times(system?.timeLimit ?? usualTimeLimit, 2 ** doublings)
+  const grown = (usual: Duration.Duration): Duration.Duration => Duration.times(usual, 2 ** doublings)
+  return {
+    limit: configured ?? grown(system?.timeLimit ?? usualTimeLimit),
+    ofRequest: (usual) => ({ within: Duration.max(grown(usual), configured ?? Duration.zero), remark: ` ${ranOut}` })
+  }
 }
 
 /** Runs a job's work, and interrupts it when it has reported no progress for `limit`. */
 export const withTimeLimit = Effect.fnUntraced(function*<A>(
-  { limit, subject }: { readonly subject: string; readonly limit: Duration.Duration },
+  { limit, ofRequest, subject }: JobLimit & { readonly subject: string },
   onProgress: OnProgress,
   work: (onProgress: OnProgress) => Effect.Effect<A, ProvingFailed>
 ): Effect.fn.Return<A, ProvingFailed> {
@@ -57,5 +69,5 @@ export const withTimeLimit = Effect.fnUntraced(function*<A>(
       Effect.andThen(fetch(header, file)),
       Effect.ensuring(Queue.offer(signs, limit))
     ))
-  return yield* Effect.raceFirst(working, expiry)
+  return yield* Effect.raceFirst(Effect.provideService(working, AttemptLimit, ofRequest), expiry)
 })

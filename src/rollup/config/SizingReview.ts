@@ -65,7 +65,7 @@ function* problemsOf(workload: Workload, sizes: Sizes, usual: Forecast, busy: Fo
   const { maxBlockGas, timeLimit = Infinity } = workload.speed
   const longest = provingTime(workload.speed, Math.max(sizes.blockGas, usual.batch.mostGas))
   if (longest > timeLimit) {
-    yield `the largest batch takes ${spanText(longest)} to prove, and nodes give up after the manifest's ` +
+    yield `the largest batch takes ${spanText(longest)} to prove, and nodes end a first attempt after the manifest's ` +
       `\`timeouts.prove\` of ${spanText(timeLimit)}`
   }
   if (usual.wait === Infinity) yield `settlement falls behind for ever, however many provers join: ${explainPace(usual)}`

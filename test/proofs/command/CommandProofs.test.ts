@@ -12,6 +12,7 @@ import { readVerifierCode } from "../../../src/rollup/creation/VerifierCode.ts"
 import * as CommandProofs from "../../../src/proofs/command/CommandProofs.ts"
 import { readKeyFolder } from "../../../src/proofs/KeyFolder.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
+import { timeLimitOf, withTimeLimit } from "../../../src/prover/jobs/TimeLimit.ts"
 import { isRunning } from "../../support/processes.ts"
 import { alice, bob, headers, quiet, withBytes } from "../fixture.ts"
 
@@ -158,6 +159,20 @@ describe("the command", () => {
       assert.match(error.reason, /did not answer within 1h/)
       assert.isTrue(error.retry)
       yield* gone(two!)
+    }).pipe(Effect.provide(shellProofs())))
+
+  it.effect("ND-4: gets twice the manifest's time after an attempt that ran out of it", () =>
+    Effect.gen(function*() {
+      const system = yield* ProofSystem
+      const earlier = []
+      for (const hours of [1, 2]) {
+        const limit = { subject: "block 1", ...timeLimitOf(undefined, system, earlier) }
+        const attempt = yield* Effect.forkChild(withTimeLimit(limit, quiet, (hear) => system.proveBlock(witness(1, "hang"), alice, hear)))
+        yield* pidsAfter(hours)
+        yield* TestClock.adjust(`${hours} hours`)
+        earlier.push(yield* Effect.flip(Fiber.join(attempt)))
+        assert.include(earlier.at(-1).reason, `did not answer within ${hours}h without progress`)
+      }
     }).pipe(Effect.provide(shellProofs())))
 
   it.effect("comes with the creation code of L1's verifier", () =>

@@ -1,7 +1,7 @@
 // @module-tag realtime
 /** A command that stays running. Its processes are real, and the time is virtual. */
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Context, Effect, Exit, Fiber, Layer, Logger } from "effect"
+import { Clock, Context, Duration, Effect, Exit, Fiber, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
 import { spawn } from "node:child_process"
 import fs from "node:fs"
@@ -12,6 +12,7 @@ import { BlockWitness } from "../../../src/domain/BlockWitness.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import * as CommandProofs from "../../../src/proofs/command/CommandProofs.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
+import { timeLimitOf, withTimeLimit } from "../../../src/prover/jobs/TimeLimit.ts"
 import { isRunning } from "../../support/processes.ts"
 import { MachineTime } from "../../laboratory/universe/MachineTime.ts"
 import { alice, bob, headers, quiet, withBytes } from "../fixture.ts"
@@ -193,6 +194,26 @@ describe("a command that stays running", () => {
       yield* TestClock.adjust("10 seconds")
       assert.match((yield* Fiber.join(queued)).reason, /silent for 10s; `timeouts.silence`/)
       yield* prove()
+    }))
+
+  it.effect.each([
+    ["the manifest's limit, which then doubles", undefined, [10, 20, 40]],
+    ["`proving.timeLimit`, even above the manifest's limit", Duration.seconds(25), [25]]
+  ])("ND-4: gets for a job's proof %s", ([, configured, limits]) =>
+    Effect.gen(function*() {
+      const system = yield* start({ timeouts: { prove: "10 seconds" } })
+      const earlier = []
+      for (const seconds of limits) {
+        const limit = { subject: "block 1", ...timeLimitOf(configured, system, earlier) }
+        const attempt = yield* Effect.forkChild(Effect.flip(withTimeLimit(limit, quiet, () => system.prove("hang"))))
+        yield* TestClock.adjust(earlier.length < 2 ? 0 : "1 second")
+        yield* system.seen("prove", earlier.length + 1)
+        yield* TestClock.adjust(Duration.seconds(seconds))
+        earlier.push(yield* Fiber.join(attempt))
+        assert.include(earlier.at(-1).reason, `${seconds}s without progress; \`proving.timeLimit\` can allow more`)
+        if (configured === undefined) yield* inRealTime("the node has warned", () => system.warnings.length === earlier.length)
+        else yield* TestClock.adjust("1 minute")
+      }
     }))
 
   it.effect("OC-4: is told to cancel, and is restarted if it ignores that", () =>
