@@ -6,9 +6,9 @@ import { needs } from "./test/support/needs.ts"
 const minute = 60_000
 
 /** Other programs may need the machine, so only a test that hangs should ever reach its time limit. */
-const size = (name: string, minutes: number, include: string, exclude: Array<string> = []): TestProjectInlineConfiguration => ({
+const size = (name: string, minutes: number, include: Array<string>, exclude: Array<string> = []): TestProjectInlineConfiguration => ({
   extends: true,
-  test: { name, include: [include], exclude, testTimeout: minutes * minute, hookTimeout: minutes * minute }
+  test: { name, include, exclude, testTimeout: minutes * minute, hookTimeout: minutes * minute }
 })
 
 /** The one test of a whole devnet that `npm test` runs. */
@@ -20,11 +20,11 @@ export default defineConfig({
   test: {
     // Vitest starts projects in the order of their names. So short files come last, and no core is idle at the end.
     projects: [
-      size("devnet", 15, devnet),
-      size("quick", 5, "test/**/*.test.ts", ["**/*.{slow,heavy,long}.test.ts", devnet]),
-      size("slow", 15, "test/**/*.slow.test.ts"),
-      size("heavy", 30, "test/**/*.heavy.test.ts"),
-      size("long", 30, "test/**/*.long.test.ts")
+      size("devnet", 15, [devnet]),
+      size("quick", 5, ["test/**/*.test.ts"], ["**/*.{slow,heavy,long}.test.ts", devnet]),
+      size("slow", 15, ["test/**/*.slow.test.ts", "examples/testing/*.test.ts"]),
+      size("heavy", 30, ["test/**/*.heavy.test.ts"]),
+      size("long", 30, ["test/**/*.long.test.ts"])
     ],
     // A file gets a tag by a line like `// @module-tag postgres`, and a single test by its option `tags`.
     tags: [

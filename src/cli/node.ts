@@ -77,7 +77,7 @@ export const node = Command.make(
     )
   },
   Effect.fn(function*({ attached, json, ...given }) {
-    const run = Effect.flatMap(start(given), (unfit) => Effect.andThen(tellServiceManager, unfit))
+    const run = Effect.flatMap(start(given), ({ failure }) => Effect.andThen(tellServiceManager, failure))
     // The start may wait for a database or a signer without a limit, so the end of the input interrupts it, too.
     yield* (attached ? Effect.raceFirst(inputClosed, run) : run).pipe(Effect.scoped, withServerLog(json))
   })

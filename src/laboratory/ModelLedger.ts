@@ -22,11 +22,13 @@ export interface ModelLedgerOptions {
   readonly first?: number
   /** With it, the roots use all 256 bits. */
   readonly hashing?: "keccak256"
+  /** The state root of genesis. Default: a drawn one. */
+  readonly firstRoot?: StateRoot
   /** Time from block to block. */
   readonly blockTime: Duration.Duration
   /** Blocks from checkpoint to checkpoint. */
   readonly checkpointInterval: number
-  /** Blocks that there ever are. */
+  /** Blocks that it makes by itself. */
   readonly length: number
   /** Prover gas of each block, at its price. */
   readonly demand: (number: number, price: bigint) => bigint
@@ -51,7 +53,19 @@ export const defaultModelLedger: ModelLedgerOptions = {
   isProvable: () => true
 }
 
-interface Made {
+/** What a block has in the place of the model's values. */
+export interface BlockContent {
+  /** The block's prover gas, for which it pays the present price. */
+  readonly proverGas?: bigint
+  /** The state after the block. */
+  readonly stateRoot?: StateRoot
+  /** The commitment to its transactions. */
+  readonly transactionsRoot?: TransactionsRoot
+  /** What a proof system gets as the `data` of the block's witness. */
+  readonly data?: BlockWitness["data"]
+}
+
+interface Made extends Pick<BlockContent, "data"> {
   readonly header: Header
   /** What the price after it comes from. */
   readonly excess: bigint
@@ -84,6 +98,8 @@ export class ModelLedger extends Context.Service<ModelLedger, {
   readonly rebuild: (tip: number, generation: number) => Effect.Effect<void>
   /** Serves a checkpoint of `ModelConsensus`. It replaces all checkpoints after its parent. */
   readonly addCheckpoint: (certified: CertifiedCheckpoint) => Effect.Effect<void>
+  /** Makes a block now. */
+  readonly addBlock: (content: BlockContent) => Effect.Effect<void>
   /** Stops making blocks, or goes on with it. */
   readonly halted: Ref.Ref<boolean>
   /** How many streams of blocks end in a defect at their next block, one each: it crashes the role that reads them. */
@@ -104,7 +120,7 @@ export const startRollup = (options: ModelLedgerOptions, timestamp: bigint): Mod
     ...(hashing && { hashing }),
     parentHash: BlockHash.make(toHex32(0n)),
     number: BlockNumber.make(first),
-    stateRoot: StateRoot.make(root(options, "state", 0)),
+    stateRoot: options.firstRoot ?? StateRoot.make(root(options, "state", 0)),
     transactionsRoot: TransactionsRoot.make(toHex32(0n)),
     inbox: noInbox,
     proverGasUsed: ProverGas.make(0n),
@@ -117,7 +133,7 @@ export const startRollup = (options: ModelLedgerOptions, timestamp: bigint): Mod
 }
 
 /** What a block is made from, beside the chain. */
-export interface ModelBlockInputs {
+export interface ModelBlockInputs extends BlockContent {
   /** In seconds. */
   readonly timestamp: bigint
   readonly signalMultiplier: bigint
@@ -131,13 +147,14 @@ export const extendRollup = (options: ModelLedgerOptions, { blocks, rebuilds }: 
   const { excess, header: parent, totals } = blocks[blocks.length - 1]!
   const number = parent.number + 1
   const proverPrice = snapshotPrice(price, excess, signalMultiplier)
-  const proverGasUsed = ProverGas.make(options.demand(number, proverPrice))
+  const proverGasUsed = ProverGas.make(inputs.proverGas ?? options.demand(number, proverPrice))
   const header = new Header({
     ...(hashing && { hashing }),
     parentHash: parent.hash,
     number: BlockNumber.make(number),
-    stateRoot: StateRoot.make(root(options, "state", number, rebuilds.length)),
-    transactionsRoot: TransactionsRoot.make(root(options, "transactions", number, rebuilds.length)),
+    stateRoot: inputs.stateRoot ?? StateRoot.make(root(options, "state", number, rebuilds.length)),
+    transactionsRoot: inputs.transactionsRoot ??
+      TransactionsRoot.make(root(options, "transactions", number, rebuilds.length)),
     inbox: noInbox,
     proverGasUsed,
     proverPrice,
@@ -147,6 +164,7 @@ export const extendRollup = (options: ModelLedgerOptions, { blocks, rebuilds }: 
   })
   const made = {
     header,
+    ...inputs.data !== undefined && { data: inputs.data },
     excess: nextExcess(price, excessKept(price, excess, header), proverGasUsed, ProverGas.make(overdue)),
     totals: addBlocks(totals, [header])
   }
@@ -164,15 +182,19 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
   const breaks = yield* Ref.make(0)
   const sick = yield* Ref.make(false)
 
-  const produce = writer.withPermit(Effect.gen(function*() {
+  const addBlock = Effect.fnUntraced(function*(content: BlockContent) {
     const rollup = yield* SubscriptionRef.get(state)
-    if (rollup.blocks.length > options.length || (yield* Ref.get(halted))) return
     const { header: parent } = rollup.blocks[rollup.blocks.length - 1]!
     const signalMultiplier = parent.number % options.checkpointInterval === 0 ? yield* options.signalMultiplier : parent.signalMultiplier
     const timestamp = yield* seconds
-    yield* SubscriptionRef.set(state, extendRollup(options, rollup, { timestamp, signalMultiplier, overdue: yield* options.overdue(timestamp) }))
-  }))
-  yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(options.blockTime), produce)))
+    const inputs = { ...content, timestamp, signalMultiplier, overdue: yield* options.overdue(timestamp) }
+    yield* SubscriptionRef.set(state, extendRollup(options, rollup, inputs))
+  }, writer.withPermits(1))
+  const produce = Effect.gen(function*() {
+    const { blocks } = yield* SubscriptionRef.get(state)
+    if (blocks.length <= options.length && !(yield* Ref.get(halted))) yield* addBlock({})
+  })
+  if (options.length > 0) yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(options.blockTime), produce)))
 
   const answering = (number: BlockNumber) =>
     Effect.flatMap(Ref.get(sick), (away) => away ? Effect.fail(new LedgerUnavailable({ number, reason: "its disk does not answer" })) : Effect.void)
@@ -204,7 +226,7 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
       const [parent, made] = [blocks[number - genesis.number - 1], blocks[number - genesis.number]]
       if (made === undefined || parent === undefined)
         return yield* new LedgerUnavailable({ number, reason: `the newest block is ${genesis.number + blocks.length - 1}` })
-      return new BlockWitness({ parent: parent.header, header: made.header, data: null })
+      return new BlockWitness({ parent: parent.header, header: made.header, data: made.data ?? null })
     }),
     checkpoints: (after) =>
       SubscriptionRef.changes(certified).pipe(
@@ -227,6 +249,7 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
       })),
     addCheckpoint: (next) =>
       SubscriptionRef.update(certified, (all) => [...all.slice(0, all.findLastIndex(({ checkpoint }) => checkpoint.id === next.checkpoint.parent) + 1), next]),
+    addBlock,
     halted,
     breaks,
     sick

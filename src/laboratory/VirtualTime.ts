@@ -20,7 +20,7 @@ export class VirtualDeadlock extends Schema.TaggedError<VirtualDeadlock>()("Virt
 const mostKept = 1_000
 
 /** The tasks that can run now: an ordered queue for each priority, the lowest first. */
-class RunQueue {
+export class RunQueue {
   readonly #queues = new Map<number, { tasks: Array<() => void>; next: number }>()
   #priorities: Array<number> = []
 
@@ -174,4 +174,4 @@ export const quiet: Effect.Effect<void> = Effect.gen(function*() {
 })
 
 /** Lower than all priorities that programs use. */
-const lastOfAll = 1_000_000
+export const lastOfAll = 1_000_000

@@ -49,11 +49,12 @@ const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
     const roles = Context.merge(ports, yield* Layer.build(Layer.merge(gossip, clients)))
     const { changes } = yield* Effect.provideContext(startRoles(), roles)
     const node = yield* Effect.provideContext(serve(api, changes, setCosts(costs)), roles)
-    if (rpc === undefined) return
+    const connect = Effect.succeed(Context.add(roles, NodeService, node))
+    if (rpc === undefined) return { address: undefined, connect }
     const { address, transport } = yield* SocketTransport.listening(rpc)
     const served = roles.pipe(Context.add(NodeService, node), Context.add(RoleTransport, transport))
     yield* Effect.provideContext(Layer.build(serveNode), served)
-    return address
+    return { address, connect }
   })
 
 const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, options: NodeOptions<E>) {

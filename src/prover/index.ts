@@ -1,6 +1,7 @@
 /**
  * `lignum/prover`: runs a prover's node in a program of its own, which may bring its own proof system.
  */
+export { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 export { runMain } from "../platform/process/RunMain.ts"
 export {
   type BinaryBlock,
@@ -15,6 +16,8 @@ export { headerChains } from "../proofs/HeaderChain.ts"
 export { type Merge, mergedProofs, type MergingProver, type ProvenRange, type RangeClaim } from "../proofs/MergedProofs.ts"
 export { type AppendedBlock, type OnProgress, ProofInvalid, ProofSystem, ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
 export { witnessFile } from "../proofs/WitnessFile.ts"
+export type { ProverStatus } from "./api/sections.ts"
 export type { NodeOptions } from "./node/buildNode.ts"
+export { Prover, type ProverConfig, ProverFailed } from "./Prover.ts"
 export { type JoiningHost, runHost } from "./runHost.ts"
 export { runNode } from "./runNode.ts"

@@ -38,14 +38,14 @@ export type JoiningHost = typeof JoiningHost.Encoded
 export const runHost = Effect.fn("runHost")(
   function*<E = never>(host: JoiningHost, options: NodeOptions<E> = {}) {
     const given = yield* decodeConfiguration(JoiningHost, "the settings of `runHost`")(host)
-    const unfit = yield* joinOperator({
+    const { failure } = yield* joinOperator({
       ...given,
       name: given.name ?? hostname(),
       database: yield* readDatabaseUrl(given.database),
       data: given.data === undefined ? undefined : resolve(given.data),
       proving: { ...given.proving, keys: keyFolders(given.proving).map((folder) => resolve(folder)) }
     }, options)
-    return yield* unfit
+    return yield* failure
   },
   Effect.scoped,
   Effect.provide(NodeServices.layer)

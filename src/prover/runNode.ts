@@ -14,8 +14,8 @@ import type { NodeOptions } from "./node/buildNode.ts"
  */
 export const runNode = Effect.fn("runNode")(
   function*<E = never>(path: string, options: NodeOptions<E> = {}) {
-    const unfit = yield* startNode(yield* readNodeConfig(path), options)
-    return yield* unfit
+    const { failure } = yield* startNode(yield* readNodeConfig(path), options)
+    return yield* failure
   },
   Effect.scoped,
   Effect.provide(NodeServices.layer)

@@ -31,7 +31,8 @@ const gasPriceAt = (market: Market, second: number): bigint => {
   return baseFee + priorityFee
 }
 
-const gasOf = ({ gas }: Market): typeof modelGas => (call, isLate) => {
+/** What the model's L1 charges for calls. */
+export const gasOf = ({ gas }: Pick<Market, "gas">): typeof modelGas => (call, isLate) => {
   if (call.kind === "redundant") return redundantGas(gas, call.redundant.provers.length)
   if (call.kind !== "update") return modelGas(call)
   const { checkpoints, statement: { leaves, to } } = call.update

@@ -1,30 +1,22 @@
 /**
  * Follows a node through the clients of its roles, wherever they run.
  */
-import { Cause, Context, Effect, Equal, Queue, Schedule, Stream } from "effect"
+import { Cause, Effect, Equal, Queue, Schedule, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { awaitGenesis, followBlocks } from "../../chains/ledger/Follower.ts"
-import type { HeightOf } from "../../chains/ledger/Heights.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import { NodeService } from "../node/NodeService.ts"
+import type { NodeService } from "../node/NodeService.ts"
 import type { Roles } from "../node/ProverNode.ts"
 import { CheckpointWatcher } from "../roles/watcher/CheckpointWatcher.ts"
-import { FeeController } from "../roles/fees/FeeController.ts"
-import { ProofExchange } from "../roles/exchange/ProofExchange.ts"
-import { ProverPool } from "../roles/pool/ProverPool.ts"
-import { RewardAuditor } from "../roles/auditor/RewardAuditor.ts"
-import { Settler } from "../roles/settler/Settler.ts"
 import { TreePlanner } from "../roles/planner/TreePlanner.ts"
 import { ForestHistory, shown } from "./ForestHistory.ts"
 import type { NodeState, StateChange } from "./NodeState.ts"
-import { sections, type Views } from "./sections.ts"
+import { sections, statusOf, type Views } from "./sections.ts"
+import { viewChanges } from "./viewChanges.ts"
 
 /** The minimum time between two changes of a section, in milliseconds. Proofs report their progress more often. */
 const pause = 250
-
-/** Undefined unless the rollup has a source. */
-export const SourceHeights = Context.Reference<HeightOf | undefined>("lignum/SourceHeights", { defaultValue: () => undefined })
 
 const names = Object.keys(sections) as ReadonlyArray<keyof typeof sections>
 
@@ -41,37 +33,14 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
 
   /** A defect in a forked loop fails the whole stream. Otherwise one section would stand still without a word. */
   const fork = <R>(loop: Effect.Effect<void, never, R>) => Effect.forkScoped(Effect.catchDefect(loop, (defect) => Queue.failCause(heard, Cause.die(defect))))
-  const follow = <A>(news: Stream.Stream<A>, take: (news: A) => void) =>
+  const follow = <A, R>(news: Stream.Stream<A, never, R>, take: (news: A) => void) =>
     fork(Stream.runForEach(news, (item) => {
       take(item)
       return Queue.offer(heard, undefined)
     }))
-  const see = <Name extends keyof Views>(name: Name, changes: Stream.Stream<NonNullable<Views[Name]>>) =>
-    follow(changes, (view) => {
-      views = { ...views, [name]: view }
-    })
-  yield* see("node", (yield* NodeService).changes())
-  yield* see("l1", watcher.changes())
-  yield* see("planner", planner.changes())
-  yield* see("pool", (yield* ProverPool).changes())
-  yield* see("exchange", (yield* ProofExchange).changes())
-  yield* see("price", (yield* FeeController).changes())
-  yield* see("settler", (yield* Settler).changes())
-  yield* see("audit", (yield* RewardAuditor).changes())
-
-  const heightOf = yield* SourceHeights
-  if (heightOf !== undefined) {
-    const heights = watcher.changes().pipe(
-      Stream.changesWith((one, other) => one.tip.hash === other.tip.hash),
-      Stream.switchMap(({ tip }) => {
-        const attempts = Stream.fromEffectSchedule(heightOf(tip), Schedule.spaced("30 seconds"))
-        return Stream.concat(Stream.succeed(null), Stream.takeUntil(attempts, (height) => height !== null))
-      })
-    )
-    yield* follow(heights, (settledHeight) => {
-      views = { ...views, settledHeight }
-    })
-  }
+  yield* follow(viewChanges, (changed) => {
+    views = { ...views, ...changed }
+  })
 
   yield* fork(Effect.gen(function*() {
     const { tip } = yield* Effect.orDie(Effect.flatMap(Stream.runHead(watcher.changes()), Effect.fromOption))
@@ -87,10 +56,10 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
 
   const look = (): ReadonlyArray<StateChange> => {
     const grown = forest.look(tipNow(), views.planner?.heaviest.map(({ id }) => id) ?? [], views.l1?.newestUpdates ?? [])
-    const node = sections.node(views)
-    if (node === undefined) return []
+    const status = statusOf(views)
+    if (status === undefined) return []
     const before = state
-    const now = { ...Object.fromEntries(names.map((name) => [name, sections[name](views) ?? null])), forest: forest.shown } as NodeState
+    const now = { ...status, forest: forest.shown }
     state = now
     if (before === undefined) return [{ event: "state", data: now }]
     const changed = names.flatMap((event) => now[event] === null || Equal.equals(now[event], before[event]) ? [] : [{ event, data: now[event] } as StateChange])
@@ -102,7 +71,7 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
     yield* Queue.take(heard)
     const wait = next - (yield* uptime)
     if (wait > 0) yield* Effect.sleep(wait)
-    next = (yield* uptime) + pause
+    if (views.node !== undefined) next = (yield* uptime) + pause
     return look()
   })).pipe(Stream.flattenIterable)
 }))

@@ -1,6 +1,7 @@
 /**
  * Makes the sections of a node's state from the newest views of its roles.
  */
+import { Record } from "effect"
 import { activeAlarm } from "../../platform/monitor/Health.ts"
 import { alarmInBatches, wordsFor } from "../../domain/BatchWords.ts"
 import { explainDifference } from "../../domain/contracts/Audit.ts"
@@ -139,3 +140,9 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       given: exchange.given
     }
 }
+
+/** A node's state without its forest. A section is `null` until its roles have answered. */
+export type ProverStatus = Omit<NodeState, "forest">
+
+/** All sections. Undefined until the node's own service has answered. */
+export const statusOf = (views: Views): ProverStatus | undefined => views.node && Record.map(sections, (section) => section(views) ?? null) as ProverStatus

@@ -6,6 +6,7 @@ import { Effect, type FileSystem, Layer, Option, Redacted, Struct } from "effect
 import { hostname } from "node:os"
 import { openSigner, type Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
@@ -16,6 +17,7 @@ import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "
 import { type ClusterConfig, type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { checkDataFolder, makeDataFolder } from "../node/NodeFiles.ts"
 import { NodeRpcs, NodeService, type Reprice } from "../node/NodeService.ts"
+import { connectNode } from "../node/ProverNode.ts"
 import { serveRole } from "../rpc/RoleService.ts"
 import { Database } from "../store/Database.ts"
 import { type HostSettings, HostUnfit } from "./HostSettings.ts"
@@ -55,7 +57,9 @@ const start = <E>(settings: HostSettings, operator: Operator, signer: Signer | u
   const place = Effect.fnUntraced(function*(given: Control | undefined) {
     if (given !== undefined) yield* superviseLoops({ "follower of the costs": SharedConfig.followCosts(given.costs) })
     const control = given && { ...given, beside: [nodeChild(settings, operator, given)] }
-    return (yield* startHost({ ...settings, secret: operator.clusterSecret, proves, control })).address
+    const { address, cluster } = yield* startHost({ ...settings, secret: operator.clusterSecret, proves, control })
+    const clients = Layer.merge(connectNode, RemoteLedger.layer(operator.ledger.url))
+    return { address, connect: Effect.provideContext(Layer.build(clients), cluster) }
   })
   return buildNode(plan, Effect.succeed(operator.deployment), place)
 }

@@ -322,17 +322,41 @@ export const readSources = Effect.fnUntraced(function*(
   const texts = Effect.fnUntraced(function*(given: (field: Field) => string | undefined, nameOf: (field: Field) => string) {
     return { nameOf, json: withPathsFrom(process.cwd(), nodeFields, yield* readTexts(nodeFields, given, nameOf)) }
   })
-  const own: ReadonlyArray<Source> = [
+  return yield* withCommonPart([
     yield* texts(({ name }) => flags[name], ({ flag }) => `--${flag}`),
     yield* texts(({ variable }) => variables[variable], ({ variable }) => variable),
     ...(path === undefined ? [] : [yield* readOwnFile(path)])
-  ]
+  ])
+})
+
+/** Adds the rollup's `join.json` to the operator's own sources, if one of them names it. */
+const withCommonPart = Effect.fnUntraced(function*(own: ReadonlyArray<Source>) {
   const join = valueAt(merged(own), "join")
   return typeof join === "string" ? [...own, { nameOf: () => join, json: yield* readCommonPart(join, merged(own)) }] : own
 })
 
 /** All fields of several sources. */
 export const merged = (sources: ReadonlyArray<Source>): unknown => sources.reduceRight<unknown>((rest, { json }) => complete(json, rest), {})
+
+/**
+ * Decodes the fields of all sources.
+ *
+ * @param wayOut what to do if the rollup's values are missing
+ */
+const decodeSources = Effect.fnUntraced(function*(sources: ReadonlyArray<Source>, place: string, wayOut: string) {
+  const { json, notices } = withLaterParameters(merged(sources))
+  for (const notice of [...sources.flatMap((source) => source.notices ?? []), ...notices]) {
+    yield* Effect.logWarning(`${place}: ${notice}`)
+  }
+  // Flags, variables and `join.json` are checked already, so the mistakes that are left are in the file.
+  const document = sources.find((source) => source.document !== undefined)?.document ?? documentOf(place, json)
+  const config = yield* decodeDocument(NodeConfig, { ...document, json }).pipe(
+    Effect.mapError((error) => isObject(json) && "rollup" in json ? error : new ConfigurationUnusable({ path: place, reason: `${error.reason}; ${wayOut}` }))
+  )
+  const own = sources.slice(0, -1)
+  if (config.join !== undefined && !Schema.is(WithKeys)(merged(own))) yield* refusePrograms(place, keyFolders(config.proving))
+  return config
+})
 
 /**
  * Reads a node's configuration.
@@ -346,17 +370,15 @@ export const readNodeConfig = Effect.fnUntraced(function*(
 ): Effect.fn.Return<NodeConfig, ConfigurationUnusable, FileSystem.FileSystem> {
   const sources = yield* readSources(path, flags)
   const place = typeof path === "object" ? path.name : path ?? "the configuration"
-  const { json, notices } = withLaterParameters(merged(sources))
-  for (const notice of [...sources.flatMap((source) => source.notices ?? []), ...notices]) {
-    yield* Effect.logWarning(`${place}: ${notice}`)
-  }
   const wayOut = path === undefined ? "name its file with --config, or the rollup's join.json with --join" : "`lignum init --join join.json` writes a whole one"
-  // Flags, variables and `join.json` are checked already, so the mistakes that are left are in the file.
-  const document = sources.find((source) => source.document !== undefined)?.document ?? documentOf(place, json)
-  const config = yield* decodeDocument(NodeConfig, { ...document, json }).pipe(
-    Effect.mapError((error) => isObject(json) && "rollup" in json ? error : new ConfigurationUnusable({ path: place, reason: `${error.reason}; ${wayOut}` }))
-  )
-  const own = sources.slice(0, -1)
-  if (config.join !== undefined && !Schema.is(WithKeys)(merged(own))) yield* refusePrograms(place, keyFolders(config.proving))
-  return config
+  return yield* decodeSources(sources, place, wayOut)
+})
+
+/** Decodes a configuration that a program gives as a value. Variables do not change it, because they would change all of its nodes. */
+export const decodeNodeConfig = Effect.fnUntraced(function*(
+  value: unknown,
+  place: string
+): Effect.fn.Return<NodeConfig, ConfigurationUnusable, FileSystem.FileSystem> {
+  const sources = yield* withCommonPart([yield* readOwnFile(documentOf(place, value))])
+  return yield* decodeSources(sources, place, "name the rollup's join.json as `join`")
 })

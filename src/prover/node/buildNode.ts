@@ -16,7 +16,7 @@
  * An example: a new field of `l1` is added to `L1Config`, and used in `l1Port`. It then reaches every host, because
  * `OperatorSettings` has each field that it does not leave to a machine by name.
  */
-import { Context, Effect, Fiber, Layer, Option, Redacted, Schema, Stream } from "effect"
+import { Context, Effect, Fiber, Layer, Option, Redacted, Schema, type Scope, Stream } from "effect"
 import { join } from "node:path"
 import type { Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
@@ -35,7 +35,7 @@ import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import type { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { type ApiAddress, type ApiPort, openApiPort } from "../api/ApiPort.ts"
 import { serveApi } from "../api/ApiServer.ts"
-import { SourceHeights } from "../api/nodeChanges.ts"
+import { SourceHeights } from "../api/viewChanges.ts"
 import { diskCheck } from "../checks/FileChecks.ts"
 import { watchNode } from "../checks/NodeChecks.ts"
 import { keepWatching } from "../checks/Watch.ts"
@@ -53,6 +53,7 @@ import { costsOf, NodeService, type Reprice } from "./NodeService.ts"
 import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
 import { l1Port, peersPort } from "./Ports.ts"
 import { expectKeysOf, inRollupsOrder, ownSystems, provingSystems } from "./ProofPorts.ts"
+import { type NodeClients, proverService } from "./ProverService.ts"
 import { roleSettings } from "./RoleSettings.ts"
 import { watchIsolation } from "../checks/Isolation.ts"
 
@@ -133,6 +134,10 @@ const openHost = Effect.fnUntraced(function*<E>({ data, host: given, operator }:
   )
 })
 
+/** What tells the chain's heights, if the rollup has a source. */
+const heightsOf = ({ hasSource, ledger }: OperatorSettings): Context.Context<never> =>
+  Context.make(SourceHeights, hasSource && heightsFrom(serversOf({ ledger })))
+
 /** Builds what the control roles need. */
 const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment: Deployment, signer: Signer) {
   const { operator, sharesAccount } = plan
@@ -150,7 +155,7 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
     const node = yield* NodeService.make({ account: proverOf(operator), chainId }, { changes }, reprice)
     yield* serveApi(port, Redacted.make(api.token)).pipe(
       Effect.provideService(NodeService, node),
-      Effect.provideService(SourceHeights, operator.hasSource && heightsFrom(serversOf({ ledger })))
+      Effect.provideContext(heightsOf(operator))
     )
     yield* Effect.forkScoped(watchIsolation(proverOf(operator)))
     yield* Effect.logInfo(`the node can be watched at ${port.url}`)
@@ -172,17 +177,24 @@ const watch = <E>({ data, operator, sharesAccount, signer }: NodePlan<E>, deploy
 /** What a placement gets to run the control roles. */
 export type Control = Effect.Success<ReturnType<typeof openControl>>
 
+/** Where a node's roles were started. */
+interface Placed {
+  /** Where it serves them to other processes. */
+  readonly address: Address | undefined
+  /** Reaches them, wherever they run. */
+  readonly connect: Effect.Effect<Context.Context<NodeClients>, never, Scope.Scope>
+}
+
 /**
- * Starts a node, which runs until the scope closes. Returns an effect that fails if a check finds later what waiting
- * cannot cure, such as an L1 provider of another chain that did not answer before.
+ * Starts a node, which runs until the scope closes. Returns the service by which its program watches it.
  *
  * @param deployment may wait for the contracts
- * @param place starts the proving worker, and the control roles if the plan has a signer. Returns where it serves them.
+ * @param place starts the proving worker, and the control roles if the plan has a signer
  */
 export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
   plan: NodePlan<E>,
   deployment: Effect.Effect<Deployment, E2, R2>,
-  place: (control: Control | undefined, deployment: Deployment) => Effect.Effect<Address | undefined, E3, R3>
+  place: (control: Control | undefined, deployment: Deployment) => Effect.Effect<Placed, E3, R3>
 ) {
   const { data, operator, signer } = plan
   if (operator.hasSource) yield* Effect.sync(yield* LogBatches)
@@ -195,11 +207,12 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
     const known = yield* deploying
     const host = Context.merge(systems, yield* Effect.provideContext(openHost(plan), systems))
     const control = signer && (yield* onL1(openControl(plan, known, signer)))
-    const address = yield* Effect.provideContext(place(control, known), host)
-    if (address === undefined || data === undefined) return
+    const { address, connect } = yield* Effect.provideContext(place(control, known), host)
+    if (address === undefined || data === undefined) return connect
     yield* announceIn(join(data, rpcFile), Schema.encodeSync(RpcFile)({ ...address, pid: process.pid }))
+    return connect
   })
-  yield* Effect.raceFirst(start, unfit)
+  const connect = yield* Effect.raceFirst(start, unfit)
   yield* logEvent("NodeRunning", `prover ${proverOf(operator)} is running`)
-  return unfit
+  return yield* proverService(proverOf(operator), Effect.map(connect, Context.merge(heightsOf(operator))), unfit)
 })

@@ -1,0 +1,149 @@
+/**
+ * A rollup for a program's own tests: real nodes over models of L1, the ledger and the network.
+ */
+import { Clock, Context, Effect, Layer, Record, Ref, Scope } from "effect"
+import type { L1Event } from "../../chains/l1/Events.ts"
+import type { Header } from "../../domain/Block.ts"
+import { type CreditKind, creditKinds } from "../../domain/contracts/Rewards.ts"
+import { turnAt } from "../../domain/contracts/Turns.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { ModelChain } from "../ModelChain.ts"
+import { type BlockContent, ModelLedger } from "../ModelLedger.ts"
+import { makeLockstep } from "./Lockstep.ts"
+import { startProver, type TestProver, type TestProverOptions } from "./TestProver.ts"
+import { makeWorld, type TestRollupOptions } from "./TestWorld.ts"
+
+/** A state update that L1 has accepted. It settled the blocks after `from` up to `to`. */
+interface Update {
+  readonly from: number
+  readonly to: number
+  readonly submitter: Address
+  /** The time of its L1 block, in the `Clock`'s milliseconds. */
+  readonly at: number
+}
+
+/** A period in which L1 pays only one prover for submitting an update. */
+interface Turn {
+  /** `null` if no prover is registered. */
+  readonly holder: Address | null
+  /** In the `Clock`'s milliseconds. */
+  readonly endsAt: number
+}
+
+/**
+ * All that L1 has ever credited to an account, in wei, whether it was claimed or not. `leaf` is for proofs of blocks,
+ * `merge` for merges, `submission` for updates, and `redundancy` for second proofs. `bonus` is for overdue blocks,
+ * `bounty` for an update in the account's turn, and `refund` for gas.
+ */
+type Credit = Readonly<Record<CreditKind | "total", bigint>>
+
+/**
+ * A rollup in virtual time. Nothing happens until the test adjusts the clock. L1 makes a block every 12 seconds, and
+ * gets the checkpoints that are due. The rollup makes blocks only when the test says so.
+ *
+ * @example
+ * ```ts
+ * it.effect("a prover settles four blocks", () =>
+ *   Effect.gen(function*() {
+ *     const rollup = yield* TestRollup
+ *     yield* rollup.startProver("alice")
+ *     yield* rollup.makeBlocks(4)
+ *     yield* TestClock.adjust("5 minutes")
+ *     assert.strictEqual(yield* rollup.tip, 4)
+ *   }).pipe(Effect.provide(TestRollup.layer())))
+ * ```
+ */
+export class TestRollup extends Context.Service<TestRollup, {
+  /** Starts a node with an account of its own. It exchanges proofs with the others, and stops with the rollup. */
+  readonly startProver: <E = never>(
+    name: string,
+    options?: TestProverOptions<E>
+  ) => Effect.Effect<TestProver, ConfigurationUnusable | E>
+  /**
+   * Makes blocks at once. By default, each is half full, which holds the price, and its roots are random. Only blocks
+   * up to a checkpoint can be settled.
+   */
+  readonly makeBlocks: (count: number, content?: BlockContent) => Effect.Effect<void>
+  /** Sets the wei per gas that L1 demands from now on, with the priority fee. At first, it is 1 gwei. */
+  readonly setGasPrice: (wei: bigint) => Effect.Effect<void>
+  /** The header of the rollup's newest block. Its `proverPrice` is what that block paid for each prover gas. */
+  readonly head: Effect.Effect<Header>
+  /** The number of the last block that is settled on L1. At first, it is 0. */
+  readonly tip: Effect.Effect<number>
+  /** The present turn, or `null` while settlement is an open race. */
+  readonly turn: Effect.Effect<Turn | null>
+  /** All state updates that L1 has accepted, oldest first. */
+  readonly updates: Effect.Effect<ReadonlyArray<Update>>
+  /** What L1 has credited to a prover, by the kind of work. */
+  readonly creditOf: (prover: Pick<TestProver, "account">) => Effect.Effect<Credit>
+}>()("lignum/TestRollup") {
+  /** A new rollup, without blocks and provers. Give each test its own. */
+  static readonly layer = (options: TestRollupOptions = {}): Layer.Layer<TestRollup, ConfigurationUnusable> => {
+    return Layer.effect(TestRollup, make(options))
+  }
+}
+
+const updatesIn = (events: ReadonlyArray<L1Event>): ReadonlyArray<Update> =>
+  events.filter((event) => event._tag === "StateUpdated").map(({ at, from, submitter, to }) => {
+    return { from: from.number, to: to.number, submitter, at: 1_000 * Number(at.timestamp) }
+  })
+
+const creditIn = (events: ReadonlyArray<L1Event>, account: Address): Credit => {
+  const credit = Record.fromEntries([...creditKinds, "total" as const].map((kind) => [kind, 0n])) as Record<keyof Credit, bigint>
+  for (const event of events) {
+    if (event._tag !== "Credited" || event.account !== account) continue
+    credit[event.kind] += event.amount
+    credit.total += event.amount
+  }
+  return credit
+}
+
+/** A wrong argument is a mistake in the test. */
+const expecting = (isSound: boolean, message: string): Effect.Effect<void> => {
+  return isSound ? Effect.void : Effect.die(new RangeError(message))
+}
+
+const make = Effect.fnUntraced(function*(
+  options: TestRollupOptions
+): Effect.fn.Return<TestRollup["Service"], ConfigurationUnusable, Scope.Scope> {
+  const { seed = "lignum" } = options
+  const inStep = yield* makeLockstep(seed)
+  const world = yield* inStep(makeWorld(seed, options))
+  const scope = yield* Effect.scope
+  const chain = Context.get(world.models, ModelChain)
+  const ledger = Context.get(world.models, ModelLedger)
+  const events = Effect.map(chain.blocks, (blocks) => blocks.flatMap((block) => block.events))
+  const names = new Set<string>()
+
+  return {
+    startProver: Effect.fnUntraced(function*(name, given = {}) {
+      if (names.has(name)) {
+        const reason = "the rollup has a prover of this name. Choose another name, or call that prover's `start`"
+        return yield* new ConfigurationUnusable({ path: `the name ${name}`, reason })
+      }
+      names.add(name)
+      const starting = Scope.provide(startProver(world, inStep, name, given), scope)
+      return yield* Effect.onError(starting, () => Effect.sync(() => names.delete(name)))
+    }),
+    makeBlocks: Effect.fnUntraced(function*(count, content = {}) {
+      const { proverGas = 0n } = content
+      const { blockGas } = world.config
+      yield* expecting(Number.isInteger(count) && count >= 0, `cannot make ${count} blocks: give a whole number from 0 on`)
+      yield* expecting(proverGas >= 0n && proverGas <= blockGas, `a block's prover gas must be from 0 to ${blockGas}, the \`blockGas\``)
+      yield* inStep(Effect.replicateEffect(ledger.addBlock(content), count, { discard: true }))
+    }),
+    setGasPrice: Effect.fnUntraced(function*(wei) {
+      yield* expecting(typeof wei === "bigint" && wei > 0n, `the gas price must be a bigint above 0, and is ${wei}`)
+      yield* Ref.set(chain.gasPrice, wei)
+    }),
+    head: Effect.map(ledger.rollup, ({ blocks }) => blocks.at(-1)!.header),
+    tip: Effect.map(chain.head, ({ state }) => state.tip.number),
+    turn: Effect.zipWith(chain.head, Clock.currentTimeMillis, ({ state }, now) => {
+      const { endsAt, holder, inFallback } = turnAt(state, BigInt(Math.floor(now / 1_000)))
+      return inFallback ? { holder: holder === zeroAddress ? null : holder, endsAt: 1_000 * Number(endsAt) } : null
+    }),
+    updates: Effect.map(events, updatesIn),
+    creditOf: ({ account }) => Effect.map(events, (all) => creditIn(all, account))
+  }
+})

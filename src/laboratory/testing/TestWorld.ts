@@ -1,0 +1,101 @@
+/**
+ * The models of L1, the ledger and the network, set up as a `rollup.json` says.
+ */
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
+import { Context, Duration, Effect, Layer, Schema, Struct } from "effect"
+import type { RollupConfig } from "../../chains/JoinFile.ts"
+import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { Header } from "../../domain/Block.ts"
+import { builtInSystems } from "../../domain/BuiltInSystems.ts"
+import { hasFund } from "../../domain/contracts/MarketRules.ts"
+import { expectedGas, statedGas } from "../../domain/fees/ReceiptGas.ts"
+import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
+import { ConfigurationUnusable, decodeDocument, documentOf, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
+import { defaultsBeside } from "../../rollup/Defaults.ts"
+import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
+import { type Draft, draftOf } from "../market/Draft.ts"
+import { gasOf } from "../market/NodeEngine.ts"
+import { layerNetwork, type MemoryNetwork } from "../MemoryGossip.ts"
+import type { ModelChain } from "../ModelChain.ts"
+import type { ModelLedger } from "../ModelLedger.ts"
+import { layer } from "../Simulation.ts"
+
+/** What a test decides about its rollup. */
+export interface TestRollupOptions {
+  /** All randomness is drawn from it, so the same seed gives the same run. Default: "lignum". */
+  readonly seed?: string
+  /**
+   * The path of a team's `rollup.json`, or some of that file's fields, such as `{ parameters: { turnLength: "1 hour" } }`.
+   * Fields that are left out have the protocol's defaults, with a `blockGas` of 1,000,000, a `blockTime` of 6 seconds,
+   * and a checkpoint and an update for every 4 blocks.
+   */
+  readonly rollup?: string | Partial<typeof RollupTerms.Encoded>
+  /**
+   * How long the modelled proof system takes to merge two proofs, or to make a proof for L1. With it, merges are work
+   * that L1 pays for, as in a zkVM. Default: proofs are joined at no cost, as with Groth16.
+   */
+  readonly mergeTime?: Duration.Input
+}
+
+/** What all provers of a test share. */
+export interface TestWorld {
+  readonly seed: string
+  readonly terms: RollupTerms
+  readonly config: RollupConfig
+  readonly mergeTime: Duration.Duration | undefined
+  readonly models: Context.Context<ModelChain | ModelLedger | LedgerSource | MemoryNetwork>
+}
+
+/** The model's L1 knows every test's proof system by this name. */
+export const testSystem = "groth16"
+
+const usualFields = {
+  blockGas: 1_000_000,
+  blockTime: "6 seconds",
+  checkpointInterval: 4,
+  settling: { blocksPerUpdate: 4, maxBlocks: 16 }
+} satisfies typeof RollupTerms.Encoded
+
+const readDraft = Effect.fnUntraced(function*(rollup: NonNullable<TestRollupOptions["rollup"]>) {
+  if (typeof rollup !== "string") return yield* draftOf(documentOf("the option `rollup`", complete(rollup, usualFields)), 2)
+  const document = yield* readDocument(rollup)
+  if (valueAt(document.json, "settleWithin") !== undefined && valueAt(document.json, "blockGas") === undefined) {
+    const reason = "its sizes follow from the chain's traffic, which a test lacks. " +
+      "Add `blockGas`, `blockTime` and `checkpointInterval`, as its join.json has them"
+    return yield* new ConfigurationUnusable({ path: rollup, reason })
+  }
+  return yield* draftOf(document, yield* defaultsBeside(rollup))
+}, Effect.provide(NodeFileSystem.layer))
+
+const WithGenesis = Schema.Struct({
+  genesis: Schema.optionalKey(Schema.Struct(Struct.pick(Header.fields, ["stateRoot", "hashing"])))
+})
+
+/** The ledger begins with the team's first state, so that a proof system can check the team's rules. */
+const firstStateOf = Effect.fnUntraced(function*({ document }: Draft) {
+  const { genesis } = yield* decodeDocument(WithGenesis, document, "ignore")
+  return genesis && { firstRoot: genesis.stateRoot, ...Struct.pick(genesis, ["hashing"]) }
+})
+
+/** Builds the models, which run until the scope closes. The ledger makes no block by itself. */
+export const makeWorld = Effect.fnUntraced(function*(seed: string, { mergeTime, rollup = {} }: TestRollupOptions) {
+  const draft = yield* readDraft(rollup)
+  const system = { ...builtInSystems[testSystem], maxBlocks: Math.max(draft.terms.settling.maxBlocks, 64) }
+  const terms = withExpectedRules(draft.terms, system)
+  const config = rollupConfigOf(terms, testSystem)
+  const { blockTime, checkpointInterval, parameters, price } = config
+  const gas = terms.market?.gas === undefined ? expectedGas(system, terms.market) : statedGas(terms.market.gas)
+  const simulation = layer({
+    seed,
+    parameters,
+    endowment: reserveOf(terms),
+    funds: 10n ** 23n,
+    ...hasFund(parameters) && { consensus: { advance: advanceOf(terms) } },
+    ledger: { ...yield* firstStateOf(draft), blockTime, checkpointInterval, price, length: 0, demand: () => price.target },
+    chain: { gas: gasOf({ gas }) }
+  })
+  const models = yield* Layer.build(Layer.merge(simulation, layerNetwork({ seed })))
+  const world: TestWorld = { seed, terms, config, mergeTime: mergeTime === undefined ? undefined : Duration.fromInputUnsafe(mergeTime), models }
+  return world
+})

@@ -1,0 +1,83 @@
+/**
+ * A prover's node as a layer, for a program that embeds it.
+ */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Context, Deferred, Effect, Exit, Layer, Metric, Schema, Scope } from "effect"
+import { NodeUnfit } from "../domain/Condition.ts"
+import type { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { startNode } from "./Node.ts"
+import type { NodeOptions } from "./node/buildNode.ts"
+import { decodeNodeConfig, type NodeConfig } from "./node/NodeConfig.ts"
+import type { ProverService } from "./node/ProverService.ts"
+
+type Fields = typeof NodeConfig.Encoded
+
+/**
+ * The fields of a node's configuration file, in the same form: `docs/reference/configuration.md`. Most nodes need only
+ * `join`, `data` and `l1`, because the rollup's `join.json` has the rest. Relative paths start at the working directory.
+ */
+export type ProverConfig =
+  & Pick<Fields, "data">
+  & { readonly [Section in keyof Fields]?: Partial<Fields[Section]> }
+
+/** A node cannot start, or has stopped by itself. The message says what to do, and `cause` is the original error. */
+export class ProverFailed extends Schema.TaggedError<ProverFailed>()("ProverFailed", {
+  /** The code in `docs/reference/conditions.md`, if the fault has one. */
+  code: Schema.optionalKey(Schema.String),
+  message: Schema.String,
+  cause: Schema.Defect()
+}) {}
+
+const failedBy = (cause: { readonly message: string }): ProverFailed =>
+  new ProverFailed({ ...cause instanceof NodeUnfit && { code: cause.condition._tag }, message: cause.message, cause })
+
+const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem }: NodeOptions<E>) {
+  const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")
+  const options = proofSystem && { proofSystem: Layer.succeedContext(yield* Layer.build(proofSystem)) }
+  const running = yield* Scope.fork(yield* Effect.scope)
+  const node = yield* startNode(config, options).pipe(
+    Scope.provide(running),
+    // Each node's `/metrics` counts only its own work.
+    Effect.provideService(Metric.MetricRegistry, new Map()),
+    Effect.mapError(failedBy)
+  )
+  // An unfit node must stop, even if its program does not wait for `failure`.
+  const failed = yield* Deferred.make<never, ProverFailed>()
+  yield* Effect.mapError(node.failure, failedBy).pipe(
+    Effect.tapError(({ message }) => Effect.logError(`the node stops: ${message}`)),
+    Effect.ensuring(Scope.close(running, Exit.void)),
+    Deferred.into(failed),
+    Effect.forkScoped
+  )
+  // From now on, the service follows the roles.
+  yield* Effect.raceFirst(node.status, Deferred.await(failed))
+  return { ...node, failure: Deferred.await(failed) }
+})
+
+/**
+ * A prover's node that runs in this process.
+ *
+ * @example
+ * ```ts
+ * const program = Effect.gen(function*() {
+ *   const prover = yield* Prover
+ *   yield* Effect.log(`${prover.account} has earned ${(yield* prover.earnings).credited} wei`)
+ *   return yield* prover.failure
+ * })
+ * const prover = Prover.layer({ join: "join.json", data: "data", l1: { url, keyFile: "l1.key" } })
+ * runMain(Effect.provide(program, prover))
+ * ```
+ */
+export class Prover extends Context.Service<Prover, ProverService<ProverFailed>>()("lignum/Prover") {
+  /**
+   * Starts a node, which runs until the layer's scope closes. It logs to the caller's logger, handles no signal, and
+   * ignores the variables that set fields of `lignum node`. Each node needs its own `data`, account and `api.port`.
+   * With a `cluster` section, it is the first host, and `runHost` adds others.
+   */
+  static readonly layer = <E = never>(
+    config: ProverConfig,
+    options: NodeOptions<E> = {}
+  ): Layer.Layer<Prover, ConfigurationUnusable | ProverFailed | E> => {
+    return Layer.provide(Layer.effect(Prover, start(config, options)), NodeServices.layer)
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * What a program sees of a node that runs in its own process.
+ *
+ * Asking the roles for each answer would fail just when it matters: a call to a crashed role waits for its restart,
+ * and under `TestClock` that is for ever. So the newest view of each role is kept, and answers are made of those.
+ */
+import { type Context, Deferred, Effect, Latch, Option, Predicate, type Scope, Stream, SubscriptionRef } from "effect"
+import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { superviseLoops } from "../../platform/process/Loops.ts"
+import { nodeChanges } from "../api/nodeChanges.ts"
+import type { ActiveAlarm, EarningsSection, StateChange } from "../api/NodeState.ts"
+import { type ProverStatus, sections, statusOf, type Views } from "../api/sections.ts"
+import { viewChanges } from "../api/viewChanges.ts"
+import type { NodeService } from "./NodeService.ts"
+import type { Roles } from "./ProverNode.ts"
+
+/** The clients through which a node is watched. */
+export type NodeClients = Roles | NodeService | LedgerSource
+
+/** A running node. Amounts are wei, and times are milliseconds since 1970. */
+export interface ProverService<E> {
+  /** The L1 account that is registered and paid. */
+  readonly account: Address
+  /** What the node knows and does now, as in `lignum status`. A section is `null` until its roles have answered. */
+  readonly status: Effect.Effect<ProverStatus>
+  /** The conditions that need the operator, oldest first. `docs/reference/conditions.md` explains each code. */
+  readonly alarms: Effect.Effect<ReadonlyArray<typeof ActiveAlarm.Type>>
+  /** The node's money on L1. After the start, it waits until the node has read L1. */
+  readonly earnings: Effect.Effect<typeof EarningsSection.Type>
+  /**
+   * The events of the HTTP API. The first is `state`, with the whole status. Each later one is named after the section
+   * that it replaces, except for `forest`, which has the new blocks, proofs and updates. A section changes at most four
+   * times a second. The stream ends when the node's scope closes.
+   */
+  readonly events: Stream.Stream<StateChange>
+  /**
+   * Fails if the node stops by itself, because it has found what waiting cannot cure, such as an L1 provider of another
+   * chain. All other faults become alarms, and the node goes on. It never succeeds.
+   */
+  readonly failure: Effect.Effect<never, E>
+}
+
+/** Makes the service. It follows the roles from its first use on, so a node that no program watches pays nothing. */
+export const proverService = Effect.fnUntraced(function*<E>(
+  account: Address,
+  connect: Effect.Effect<Context.Context<NodeClients>, never, Scope.Scope>,
+  failure: Effect.Effect<never, E>
+): Effect.fn.Return<ProverService<E>, never, Scope.Scope> {
+  const views = yield* SubscriptionRef.make<Views>({})
+  const isUsed = yield* Latch.make()
+  const isClosed = yield* Latch.make()
+  const connected = yield* Deferred.make<Context.Context<NodeClients>>()
+  const keep = (changed: Views): Effect.Effect<void> => SubscriptionRef.update(views, (all) => ({ ...all, ...changed }))
+  yield* Effect.forkScoped(Effect.gen(function*() {
+    yield* isUsed.await
+    const clients = yield* connect
+    yield* Deferred.succeed(connected, clients)
+    yield* Effect.provideContext(superviseLoops({ "follower of the roles": Stream.runForEach(viewChanges, keep) }), clients)
+  }))
+  yield* Effect.addFinalizer(() => isClosed.open)
+
+  /** The first answer that the views allow. */
+  const first = <A>(answerOf: (views: Views) => A | undefined): Effect.Effect<A> =>
+    SubscriptionRef.changes(views).pipe(
+      Stream.onStart(isUsed.open),
+      Stream.map(answerOf),
+      Stream.filter(Predicate.isNotUndefined),
+      Stream.runHead,
+      Effect.map(Option.getOrThrow)
+    )
+  const events = Effect.map(Effect.andThen(isUsed.open, Deferred.await(connected)), (clients) => {
+    return Stream.provideContext(nodeChanges, clients)
+  })
+  return {
+    account,
+    status: first(statusOf),
+    alarms: first((views) => sections.node(views)?.alarms),
+    earnings: first(sections.earnings),
+    events: Stream.interruptWhen(Stream.unwrap(events), isClosed.await),
+    failure
+  }
+})
