@@ -4,8 +4,8 @@
  */
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
-import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
+import { copyFileSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { dirname, join, relative } from "node:path"
 import { buildContracts, committedBuild } from "../src/chains/l1/contracts/ContractBuild.ts"
 import { bundlePage } from "../src/platform/monitor/PageBuild.ts"
 import { nodePage } from "../src/prover/api/page/NodePage.ts"
@@ -24,8 +24,17 @@ for (const project of ["tsconfig.json", "declarations.json"]) {
     stdio: "inherit"
   })
 }
+
+// snarkjs has no types, so the package brings ours. Under another name, they hide none that a program has installed.
+const snarkjsTypes = join("proofs", "groth16", "snarkjs.d.ts")
+copyFileSync(join(packageRoot, "src", snarkjsTypes), join(dist, snarkjsTypes))
+const withSnarkjsTypes = (name: string, text: string): string => {
+  const renamed = text.replaceAll(/\b(from |import\(|declare module )"snarkjs"/g, "$1\"lignum:snarkjs\"")
+  if (renamed === text || name === snarkjsTypes) return renamed
+  return `/// <reference path="${relative(dirname(name), snarkjsTypes)}" />\n${renamed}`
+}
 for (const name of globSync("**/*.d.ts", { cwd: dist })) {
-  writeFileSync(join(dist, name), sortUnions(readFileSync(join(dist, name), "utf8")))
+  writeFileSync(join(dist, name), withSnarkjsTypes(name, sortUnions(readFileSync(join(dist, name), "utf8"))))
 }
 
 writeFileSync(join(dist, "platform", "process", "commit.txt"), `${findCommit() ?? "unknown"}\n`)

@@ -6,6 +6,10 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { TestRollup } from "lignum/testing"
+import { vi } from "vitest"
+
+// Five virtual hours can take longer than vitest's five real seconds.
+vi.setConfig({ testTimeout: 300_000 })
 
 it.effect("provers merge each other's proofs", () =>
   Effect.gen(function*() {

@@ -49,8 +49,8 @@ const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem 
     Deferred.into(failed),
     Effect.forkScoped
   )
-  // From now on, the service follows the roles.
-  yield* Effect.raceFirst(node.status, Deferred.await(failed))
+  // This makes the service follow the roles. In a cluster, they may run only when another host has joined.
+  yield* Effect.forkScoped(node.status)
   return { ...node, failure: Deferred.await(failed) }
 })
 

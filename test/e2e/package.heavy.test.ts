@@ -2,7 +2,7 @@
 /** The npm package, unpacked into another project. `test/e2e/install` installs it with npm. */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"
-import { execFileSync } from "node:child_process"
+import { execFileSync, spawnSync } from "node:child_process"
 import { chmodSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs"
 import { builtinModules, createRequire } from "node:module"
 import { tmpdir } from "node:os"
@@ -17,7 +17,7 @@ import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
 import * as HonkProver from "../../src/proofs/honk/HonkProver.ts"
 import { counterBlocks, counterRules } from "../proofs/counter.ts"
 import { alice } from "../proofs/fixture.ts"
-import { packClone } from "./install/user.ts"
+import { libraryPrograms, packClone, strictly } from "./install/user.ts"
 
 const manifest = JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")) as Record<string, Readonly<Record<string, string>>>
 
@@ -26,6 +26,10 @@ describe("the npm package", () => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-package-"))
   const project = join(folder, "project")
   const installed = join(project, "node_modules", "lignum")
+
+  const run = (program: string, ...args: ReadonlyArray<string>) => {
+    return spawnSync(join(project, "node_modules", ".bin", program), args, { cwd: project, encoding: "utf8" })
+  }
 
   beforeAll(async () => {
     const clone = join(folder, "clone")
@@ -98,9 +102,9 @@ describe("the npm package", () => {
     }
   })
 
-  it("has entry points that type-check under strict, and that run", () => {
+  it("has entry points that type-check under strict, with their declarations, and that run", () => {
     const entries = Object.keys(manifest["exports"]!).filter((entry) => /^\.\/\w+$/.test(entry)).map((entry) => `lignum${entry.slice(1)}`)
-    assert.deepStrictEqual(entries, ["lignum/abi", "lignum/domain", "lignum/prover", "lignum/rollup"])
+    assert.deepStrictEqual(entries, ["lignum/abi", "lignum/domain", "lignum/prover", "lignum/rollup", "lignum/testing"])
     const file = join(project, "main.mts")
     writeFileSync(
       file,
@@ -109,9 +113,22 @@ const header: entry1.Header["number"] = entry1.BlockNumber.make(1)
 console.log(header, typeof entry2.runNode, typeof entry3.serveLedger)
 `
     )
-    const options = ["--strict", "--module", "nodenext", "--target", "es2023", "--skipLibCheck", "--types", "node", "--outDir", project]
-    execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), [...options, file], { cwd: project, stdio: ["ignore", "pipe", "pipe"] })
+    assert.deepInclude(run("tsc", ...strictly, "--outDir", project, file), { status: 0, stdout: "" })
     assert.strictEqual(execFileSync(process.execPath, [join(project, "main.mjs")], { encoding: "utf8" }), "1 function function\n")
+  })
+
+  it("runs the programs of docs/start/library.md, and the example of tests", () => {
+    const [node, test] = libraryPrograms(installed)
+    const example = readFileSync(join(installed, "examples", "testing", "setting.test.ts"), "utf8")
+    const files = { "prover.mts": node, "manual.test.mts": test, "setting.test.mts": example }
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
+    // The test above has checked the declarations.
+    assert.deepInclude(run("tsc", ...strictly, "--noEmit", "--skipLibCheck", ...Object.keys(files)), { status: 0, stdout: "" })
+    // All six tests run from the sources, and `install/embed.long.test.ts` runs them from the package.
+    const tests = run("vitest", "run", "--no-isolate", "--maxWorkers=1", "--no-color", "-t", "first to L1|gas")
+    assert.match(tests.stdout, /Tests +2 passed/, tests.stderr)
+    const alone = run("node", "prover.mts")
+    assert.deepStrictEqual([alone.status, alone.stderr.includes("join.json: the file does not exist")], [2, true], alone.stderr)
   })
 
   it("proves a block with UltraHonk, from the compressed points that it has", async () => {

@@ -1,11 +1,11 @@
 /**
  * A prover of a test's rollup: a node's real roles and store, which are watched through the same service as a real node.
  */
-import { Context, Duration, Effect, Exit, Layer, Option, Redacted, Ref, Schema, Scope, Stream, Struct, SubscriptionRef } from "effect"
+import { Context, type Duration, Effect, Exit, Layer, Option, Redacted, Ref, Schema, Scope, Stream, Struct, SubscriptionRef } from "effect"
 import { keccak256, stringToHex } from "viem/utils"
 import { defaulting } from "../../domain/Defaulting.ts"
 import { complete } from "../../platform/config/ConfigurationFields.ts"
-import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
@@ -29,7 +29,7 @@ import type { OperatorSettings } from "../OperatorSettings.ts"
 import { makeOperator, type Operator, type OperatorOptions } from "../Simulation.ts"
 import type { Lockstep } from "./Lockstep.ts"
 import { provingWith } from "./OwnProofs.ts"
-import { testSystem, type TestWorld } from "./TestWorld.ts"
+import { durationOf, testSystem, type TestWorld } from "./TestWorld.ts"
 
 type Service = Prover["Service"]
 
@@ -89,9 +89,9 @@ const proofsOf = Effect.fnUntraced(function*<E>(
   { mergeTime, terms }: TestWorld,
   { proofSystem, provingTime = "10 seconds" }: TestProverOptions<E>,
   workers: number
-): Effect.fn.Return<Pick<OperatorOptions, "proofs" | "programs" | "provider">, E, Scope.Scope> {
+): Effect.fn.Return<Pick<OperatorOptions, "proofs" | "programs" | "provider">, ConfigurationUnusable | E, Scope.Scope> {
   if (proofSystem !== undefined) return provingWith(Context.get(yield* Layer.build(Layer.fresh(proofSystem)), ProofSystem))
-  const time = Duration.fromInputUnsafe(provingTime)
+  const time = yield* durationOf("provingTime", provingTime)
   return {
     proofs: { capacity: workers, blockTime: () => time, maxLeaves: Math.max(terms.settling.maxBlocks, 64), ...mergeTime && { mergeTime } },
     // The model's circuits would need terabytes for a chain's batch.

@@ -12,8 +12,8 @@ import { expectedGas, statedGas } from "../../domain/fees/ReceiptGas.ts"
 import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, documentOf, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
-import { defaultsBeside } from "../../rollup/Defaults.ts"
-import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/RollupTerms.ts"
+import { defaultsBeside } from "../../rollup/config/Defaults.ts"
+import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/config/RollupTerms.ts"
 import { type Draft, draftOf } from "../market/Draft.ts"
 import { gasOf } from "../market/NodeEngine.ts"
 import { layerNetwork, type MemoryNetwork } from "../MemoryGossip.ts"
@@ -78,6 +78,12 @@ const firstStateOf = Effect.fnUntraced(function*({ document }: Draft) {
   return genesis && { firstRoot: genesis.stateRoot, ...Struct.pick(genesis, ["hashing"]) }
 })
 
+/** Decodes an option that is a duration. */
+export const durationOf = (name: string, input: Duration.Input): Effect.Effect<Duration.Duration, ConfigurationUnusable> => {
+  const unusable = () => new ConfigurationUnusable({ path: `the option \`${name}\``, reason: `give a duration, such as "10 seconds"` })
+  return Effect.mapError(Effect.fromOption(Duration.fromInput(input)), unusable)
+}
+
 /** Builds the models, which run until the scope closes. The ledger makes no block by itself. */
 export const makeWorld = Effect.fnUntraced(function*(seed: string, { mergeTime, rollup = {} }: TestRollupOptions) {
   const draft = yield* readDraft(rollup)
@@ -96,6 +102,6 @@ export const makeWorld = Effect.fnUntraced(function*(seed: string, { mergeTime, 
     chain: { gas: gasOf({ gas }) }
   })
   const models = yield* Layer.build(Layer.merge(simulation, layerNetwork({ seed })))
-  const world: TestWorld = { seed, terms, config, mergeTime: mergeTime === undefined ? undefined : Duration.fromInputUnsafe(mergeTime), models }
+  const world: TestWorld = { seed, terms, config, mergeTime: mergeTime === undefined ? undefined : yield* durationOf("mergeTime", mergeTime), models }
   return world
 })

@@ -60,15 +60,15 @@ export const proverService = Effect.fnUntraced(function*<E>(
   }))
   yield* Effect.addFinalizer(() => isClosed.open)
 
-  /** The first answer that the views allow. */
-  const first = <A>(answerOf: (views: Views) => A | undefined): Effect.Effect<A> =>
-    SubscriptionRef.changes(views).pipe(
-      Stream.onStart(isUsed.open),
-      Stream.map(answerOf),
-      Stream.filter(Predicate.isNotUndefined),
-      Stream.runHead,
-      Effect.map(Option.getOrThrow)
-    )
+  /** Waits until the views allow an answer. Is interrupted if the node stops before. */
+  const first = Effect.fnUntraced(function*<A>(answerOf: (views: Views) => A | undefined): Effect.fn.Return<A> {
+    const present = answerOf(yield* SubscriptionRef.get(views))
+    if (present !== undefined) return present
+    yield* isUsed.open
+    const answers = SubscriptionRef.changes(views).pipe(Stream.map(answerOf), Stream.filter(Predicate.isNotUndefined))
+    const answer = yield* Stream.runHead(Stream.interruptWhen(answers, isClosed.await))
+    return Option.isSome(answer) ? answer.value : yield* Effect.interrupt
+  })
   const events = Effect.map(Effect.andThen(isUsed.open, Deferred.await(connected)), (clients) => {
     return Stream.provideContext(nodeChanges, clients)
   })

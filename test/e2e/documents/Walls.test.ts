@@ -28,8 +28,8 @@ const reported = (files: Record<string, string>) => {
 
 const importing = (from: string, name = "x") => `import { ${name} } from "${from}"\nexport const y = () => ${name}\n`
 
-it("src has nine parts, main.ts, and the entry point lignum/abi", () => {
-  assert.sameMembers(readdirSync(join(packageRoot, "src")), [...parts, "abi", "main.ts"])
+it("src has nine parts, main.ts, and the entry points lignum/abi and lignum/testing", () => {
+  assert.sameMembers(readdirSync(join(packageRoot, "src")), [...parts, "abi", "testing", "main.ts"])
 })
 
 it("an import against the order fails the linter, and no other", () => {

@@ -11,7 +11,7 @@ import { dirname, join } from "node:path"
 import { onTestFinished } from "vitest"
 import { isRecentNode } from "../../../src/platform/process/BundledNode.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { expectLockedVersions, expectSettlement, expectSoundReport, packClone, shellIn, smallDevnet, versionOf } from "./user.ts"
+import { expectLockedVersions, expectSettlement, expectSoundReport, libraryPrograms, packClone, shellIn, smallDevnet, versionOf } from "./user.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { hasGo } from "../../support/go.ts"
 import { buildGeth } from "../evm/builds.ts"
@@ -67,7 +67,7 @@ describe("an install", () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From a tarball")), versionOf(commit))
       await expectLockedVersions(shell)
-      await shell.run(`cat > settled.mts <<'END'\n${/```ts\n([^]*?)```/.exec(textOf("docs/start/library.md"))[1]}END
+      await shell.run(`cat > settled.mts <<'END'\n${libraryPrograms().at(-1)}END
         '${tsc}' --strict --module nodenext --skipLibCheck --types node --checkers 1 settled.mts`)
       // npx would take the bundled Node.
       const updates = expectSoundReport(

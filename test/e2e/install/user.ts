@@ -109,3 +109,10 @@ export const expectSoundReport = (last) => {
   assert.isNotEmpty(report.updates)
   return report.updates
 }
+
+/** The programs of the manual's page about the library: a node, a test, and a reader of L1. */
+export const libraryPrograms = (root = packageRoot): ReadonlyArray<string> =>
+  Array.from(readFileSync(join(root, "docs/start/library.md"), "utf8").matchAll(/```ts\n([^]*?)```/g), ([, text]) => text)
+
+/** The compiler's options in a strict project. */
+export const strictly = ["--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"]

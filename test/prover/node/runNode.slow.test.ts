@@ -5,12 +5,12 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
-import { Duration, Effect, FileSystem, Layer, Option, Redacted, Schema, Stream } from "effect"
+import { Context, Duration, Effect, FileSystem, Layer, Option, Redacted, Schema, Stream } from "effect"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { createPublicClient, encodeAbiParameters, hexToString, http, parseAbiParameters, stringToHex, toFunctionSelector } from "viem"
 import { freshWorld, registerChain } from "../../../bench/L1World.ts"
-import { l1Accounts } from "../../../src/devnet/Chain.ts"
+import { l1Account, l1Accounts } from "../../../src/devnet/Chain.ts"
 import { Header, poseidon2Node, ProverGas, toHex32 } from "../../../src/domain/index.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
@@ -19,8 +19,19 @@ import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { Deployment } from "../../../src/chains/l1/contracts/Deployment.ts"
 import { readVerifierCode, type VerifierCode } from "../../../src/rollup/creation/VerifierCode.ts"
 import { devnetPriceRule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
+import { writePrivateFile } from "../../../src/platform/config/PrivateFile.ts"
 import { NodeConfig, NodeConfigJson } from "../../../src/prover/node/NodeConfig.ts"
-import { type BlockClaim, bundledProofs, type NodeOptions, ProofInvalid, ProofSystem, ProvingFailed, runNode } from "../../../src/prover/index.ts"
+import {
+  type BlockClaim,
+  bundledProofs,
+  type NodeOptions,
+  ProofInvalid,
+  ProofSystem,
+  Prover,
+  ProverFailed,
+  ProvingFailed,
+  runNode
+} from "../../../src/prover/index.ts"
 import { LedgerSource, LedgerUnavailable, serveLedger, writeDeployment } from "../../../src/rollup/index.ts"
 import { hasPython } from "../../support/python.ts"
 import { counterBlocks } from "../../proofs/counter.ts"
@@ -87,13 +98,42 @@ const ledger = Layer.succeed(LedgerSource, {
   checkpoints: () => Stream.never
 })
 
+/** Runs the node as a layer until its service tells of the last block. Beside it runs a node of another account. */
+const embedded = Effect.fnUntraced(function*(folder: string, config: NodeConfig, options: NodeOptions) {
+  const fields = Schema.encodeSync(NodeConfig)(config)
+  const nodeOf = (data: string, key: string) => {
+    const l1 = { ...fields.l1, addressesFile: join(folder, "addresses.json"), keyFile: join(folder, key) }
+    return Prover.layer({ ...fields, data: join(folder, data), l1 }, options)
+  }
+  yield* writePrivateFile(join(folder, "other.key"), l1Account(2).privateKey)
+  const handlers = () => ["SIGINT", "SIGTERM"].map((signal) => process.listenerCount(signal))
+  const before = handlers()
+  const first = yield* Layer.build(nodeOf("data", "l1.key"))
+  // The second one is built where the first one's layers are at hand, and must share none of them.
+  const second = yield* Effect.provideContext(Layer.build(nodeOf("other", "other.key")), first)
+  const provers = [first, second].map(Context.get(Prover))
+  assert.deepStrictEqual(handlers(), before)
+  for (const { account, events, status } of provers) {
+    const hasTip = ({ data, event }) => (event === "state" ? data.chain : event === "chain" ? data : null)?.tip.number === 4
+    assert.isTrue(Option.isSome(yield* Stream.runHead(Stream.filter(events, hasTip))))
+    assert.strictEqual((yield* status).node.account, account)
+  }
+  assert.notStrictEqual(provers[0].account, provers[1].account)
+  const credits = Effect.forEach(provers, ({ earnings }) => Effect.map(earnings, ({ credited }) => credited))
+  yield* until("a prover is paid", credits, { holds: (all) => all.some((wei) => wei > 0n) })
+
+  const twice = yield* Effect.flip(Layer.build(nodeOf("data", "l1.key")))
+  assert.instanceOf(twice, ProverFailed)
+  assert.include(twice.message, "node.db")
+}, Effect.scoped)
+
 /**
  * Runs a node until it has settled all blocks.
  *
  * @param keys the folder that names L1's verifier
  */
 const settleAll = Effect.fnUntraced(
-  function*(keys: string, proving: { readonly keys?: string }, options: (verifier: VerifierCode) => NodeOptions) {
+  function*(keys: string, proving: { readonly keys?: string }, options: (verifier: VerifierCode) => NodeOptions, runs = "runNode") {
     const fs = yield* FileSystem.FileSystem
     const folder = yield* fs.makeTempDirectoryScoped()
     const verifier = yield* readVerifierCode(keys)
@@ -127,7 +167,7 @@ const settleAll = Effect.fnUntraced(
     const client = createPublicClient({ transport: http(url) })
     const tip = Effect.promise(() => client.readContract({ address: deployment.stateUpdate, abi: stateUpdateAbi, functionName: "tip" }))
     const settled = until("block 4 is settled", Effect.filterOrFail(tip, ([, number]) => number === 4n), succeeds)
-    const [hash] = yield* Effect.raceFirst(settled, node)
+    const [hash] = yield* runs === "runNode" ? Effect.raceFirst(settled, node) : Effect.andThen(embedded(folder, config, options(verifier)), settled)
     assert.strictEqual(hash, headers[4]!.hash)
 
     yield* writeDeployment(join(folder, "addresses.json"), new Deployment({ ...deployment, registry: deployment.vault }))
@@ -137,10 +177,10 @@ const settleAll = Effect.fnUntraced(
   Effect.provide(NodeServices.layer)
 )
 
-it.live("ST-3: settles with a proof system in TypeScript", () =>
+it.live("ST-3: two nodes in one process settle with a proof system in TypeScript", () =>
   settleAll(fileURLToPath(new URL("../../../examples/python/keys", import.meta.url)), {}, ({ verifyingKeys }) => ({
     proofSystem: counterProofs(verifyingKeys)
-  })))
+  }), "as layers"))
 
 it.live.skipIf(!hasPython)("ST-3: settles with the command that docs/rollup/proof-systems.md shows", () =>
   Effect.gen(function*() {
