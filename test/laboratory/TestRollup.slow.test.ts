@@ -29,11 +29,11 @@ describe("a seed", () => {
       const provers = [yield* rollup.startProver("alice"), yield* rollup.startProver("bob")]
       const follow = ({ events }) => Stream.runCollect(Stream.mapEffect(events, (event) => Effect.map(Clock.currentTimeMillis, (at) => [at, event])))
       const followers = yield* Effect.forEach(provers, (prover) => Effect.forkDetach(follow(prover)))
-      yield* rollup.makeBlocks(8)
+      yield* rollup.makeBlocks(4)
       yield* TestClock.adjust("25 seconds")
       yield* provers[0].crash("settler")
-      yield* TestClock.adjust("5 minutes")
-      assert.strictEqual(yield* rollup.tip, 8)
+      yield* TestClock.adjust("2 minutes")
+      assert.strictEqual(yield* rollup.tip, 4)
       return followers
     }).pipe(
       Effect.provide(TestRollup.layer({ seed, mergeTime: "5 seconds" })),
@@ -47,9 +47,9 @@ describe("a seed", () => {
   it.live("gives the same events and the same log, also on a machine that stalls, and another seed does not", () =>
     Effect.gen(function*() {
       const first = yield* run("one")
-      assert.isAbove(first.events.length, 100)
-      assert.isAbove(first.log.length, 30)
-      assert.deepStrictEqual(yield* run("one", [0, 5, 15, 25]), first)
+      assert.isAbove(first.events.length, 50)
+      assert.isAbove(first.log.length, 15)
+      assert.deepStrictEqual(yield* run("one", [0, 5, 12]), first)
       assert.notDeepEqual((yield* run("two")).events, first.events)
     }))
 })

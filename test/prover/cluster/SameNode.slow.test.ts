@@ -117,10 +117,11 @@ const firstHost = (json: object, database: Redacted.Redacted<string>) => {
 /** Starts two hosts. The second has all roles, and knows nothing but the database. */
 const twoHosts = Effect.fnUntraced(function*(json: object) {
   const database = yield* freshDatabase
-  yield* firstHost(json, database)
+  const first = yield* firstHost(json, database)
   const proving = { keys: [], workers: 1, niceness: 0 }
   const host = { database, name: "second", listen: loopback, data: undefined, proving, drainWithin: Duration.zero }
   yield* joinOperator({ ...host, roles: ["control"], sizes: ["small", "big"] }, { proofSystem })
+  return first
 })
 
 const stateAt = (api: string, holds: (node: any) => boolean) =>
@@ -236,9 +237,13 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
   it.effect("a host shows the alarm about a remote signer that does not answer", () =>
     Effect.gen(function*() {
       const { api, json: { l1: { prover: _, ...l1 } }, local } = yield* unusual
-      yield* twoHosts({ ...local, l1 })
+      const first = yield* twoHosts({ ...local, l1 })
       const { alarms } = yield* stateAt(api, ({ alarms }) => alarms.some(({ code }: any) => code === "SignatureMissing"))
       assert.match(JSON.stringify(alarms), /the proof exchange waits to start/)
+      // The first host runs no role, and its program sees them all the same.
+      yield* until("the first host's program sees the alarm", first.alarms, {
+        holds: (all) => all.some(({ code }) => code === "SignatureMissing")
+      })
     }))
 
   it.effect("the first host refuses the database of another rollup, and leaves its configuration", () =>

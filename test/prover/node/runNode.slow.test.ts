@@ -119,8 +119,7 @@ const embedded = Effect.fnUntraced(function*(folder: string, config: NodeConfig,
     assert.strictEqual((yield* status).node.account, account)
   }
   assert.notStrictEqual(provers[0].account, provers[1].account)
-  const credits = Effect.forEach(provers, ({ earnings }) => Effect.map(earnings, ({ credited }) => credited))
-  yield* until("a prover is paid", credits, { holds: (all) => all.some((wei) => wei > 0n) })
+  for (const { earnings } of provers) yield* until("its books agree with L1", earnings, { holds: ({ audit }) => audit.agrees })
 
   const twice = yield* Effect.flip(Layer.build(nodeOf("data", "l1.key")))
   assert.instanceOf(twice, ProverFailed)
