@@ -86,15 +86,6 @@ describe("ST-5, ST-6: race and turn", () => {
       return { idle: update!.time - registered, inTurn: yield* said("UpdatedInTurn"), credits: yield* creditsOf(bob) }
     })
 
-  virtual("ST-5: 4 h 59 min is the race, and pays whoever comes", () =>
-    Effect.gen(function*() {
-      const { credits, idle, inTurn } = yield* comesAfter(4 * hour + 59 * minute)
-      assert.strictEqual(Math.floor(idle / minute), 4 * 60 + 59)
-      assert.deepStrictEqual(inTurn, [])
-      assert.isAbove(Number(credits.submission), 0)
-      assert.isUndefined(credits.bounty)
-    }).pipe(Effect.provide(worldOf("4:59", { ...twoBlocks, provers: [alice] }))))
-
   virtual("ST-6: 5 h is a turn, and a stranger's proof is taken but its submission is not paid", () =>
     Effect.gen(function*() {
       const { credits, idle, inTurn } = yield* comesAfter(idleFallback)

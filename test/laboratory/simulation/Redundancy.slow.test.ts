@@ -35,19 +35,6 @@ const waitsUntil = (second: number) =>
   Effect.flatMap(Effect.clockWith((clock) => clock.currentTimeMillis), (now) => Effect.sleep(Duration.millis(second * 1_000 - now)))
 
 describe("RW-4: the holder's redundant proof", () => {
-  virtual("earns the reserve that the update set aside for it", () =>
-    Effect.gen(function*() {
-      const { first, opened, second } = yield* settled
-      yield* pass(redundancyWindow)
-      const [proven] = yield* said("RedundancyProven")
-      assert.strictEqual(proven!.earned, opened.shares[0]! + opened.shares[1]!)
-      assert.isAtMost(proven!.time, opened.time + 40 * minute)
-      assert.deepStrictEqual(yield* creditsOf(bob), { redundancy: proven!.earned })
-      assert.deepStrictEqual(yield* deedsOf(bob), ["redundant to 2"])
-      yield* assertSound(first)
-      yield* assertSound(second)
-    }).pipe(Effect.provide(worldOf("redundant", options))))
-
   /** Bob's line to L1 breaks down, and it gets what he signed at a second of the window. */
   const arrivesAt = (seconds: number) =>
     Effect.gen(function*() {

@@ -49,8 +49,9 @@ it.live("a node whose provider turns out to serve another chain stops by itself,
     assert.isNull((yield* prover.status).chain)
 
     const provider = createServer(async (request, response) => {
-      const { id } = JSON.parse(Buffer.concat(await Array.fromAsync(request)).toString() || "{}")
-      response.setHeader("content-type", "application/json").end(JSON.stringify({ jsonrpc: "2.0", id, result: "0x5" }))
+      const { id, method } = JSON.parse(Buffer.concat(await Array.fromAsync(request)).toString() || "{}")
+      const result = method === "eth_chainId" ? "0x5" : { number: "0x1", hash: leastJoin.genesis, timestamp: "0x1" }
+      response.setHeader("content-type", "application/json").end(JSON.stringify({ jsonrpc: "2.0", id, result }))
     })
     yield* Effect.addFinalizer(() => Effect.sync(() => provider.close().closeAllConnections()))
     yield* Effect.promise(() => once(provider.listen(port, "127.0.0.1"), "listening"))

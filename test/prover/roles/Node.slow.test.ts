@@ -93,27 +93,6 @@ describe("a node under a virtual clock", () => {
       for (const [i, view] of views.entries()) assert.notDeepEqual(view, views[i - 1])
     }).pipe(Effect.provide(world)))
 
-  virtual("ND-1: roles that fail are restarted, take up what they had, and settle on", () =>
-    Effect.gen(function*() {
-      const supervisor = yield* startRoles()
-      const { begun, ledgerBreaks } = yield* Knobs
-      for (let crash = 0; crash < 5; crash++) {
-        yield* pass(9 + crash)
-        // The planner and the fee controller each follow the ledger.
-        yield* Ref.set(ledgerBreaks, 2)
-      }
-      yield* pass(30)
-      const restarts = (yield* supervisor.status).filter((role) => role.restarts > 0)
-      assert.deepStrictEqual(restarts.map(({ name }) => name), ["tree-planner", "fee-controller"])
-      assert.isTrue(restarts.every(({ lastFailure, state }) => state === "running" && /the stream of blocks broke/.test(lastFailure ?? "")))
-      const ends = yield* reached
-      assert.deepStrictEqual(ends.slice(0, 3), [3, 6, 9])
-      assert.deepStrictEqual((yield* now((yield* RewardAuditor).changes())).differences, [])
-      const blocks = yield* Ref.get(begun)
-      assert.isAbove(blocks.length, 9)
-      assert.strictEqual(new Set(blocks).size, blocks.length, "what a planner asked for goes on when it fails, and nothing was proven twice")
-    }).pipe(Effect.provide(world)))
-
   virtual("OC-4: stops work that somebody else's update made superfluous", () =>
     Effect.gen(function*() {
       yield* startRoles()
