@@ -4,18 +4,19 @@
 import { Effect, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { readJoinFile } from "../chains/JoinFile.ts"
-import { lastingClient } from "../chains/l1/L1Client.ts"
 import { askBatches, findServer, serversOf } from "../chains/ledger/Heights.ts"
 import { layerKeptHttp } from "../chains/ledger/RemoteLedger.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
+import { explainCondition } from "../domain/Condition.ts"
 import { spanText } from "../domain/SpanText.ts"
+import { Alarms } from "../platform/telemetry/Alarms.ts"
 import { KnownTerms } from "../rollup/terms/KnownTerms.ts"
 import { termsBeside, termsReader } from "../rollup/terms/TermsFile.ts"
 import { progressText } from "../rollup/watch/Figures.ts"
-import { conditionsOf } from "../rollup/watch/Findings.ts"
 import { locateBlock, type Whereabouts } from "../rollup/watch/Locate.ts"
-import { Reader } from "../rollup/watch/Reader.ts"
-import { summarize } from "../rollup/watch/Summary.ts"
+import { settleWithinBeside } from "../rollup/watch/SettleWithin.ts"
+import type { Progress } from "../rollup/watch/Status.ts"
+import { makeWatcher } from "../rollup/watch/Watcher.ts"
 import { withSentences } from "./log.ts"
 import { json, print } from "./output.ts"
 import { l1Flag } from "./urlFlags.ts"
@@ -40,14 +41,17 @@ const placeText = ({ batch, batchedHeight, block, stage }: Whereabouts): string 
   return `Block ${block} ${places[stage]}.`
 }
 
-const outlookText = ({ checkpointIn, settledIn }: Whereabouts): string => {
+const outlookText = ({ checkpointIn, settledIn }: Whereabouts, { plannedWait, wait }: Progress): string => {
   if (settledIn !== null && settledIn >= 0) return `It should settle in about ${spanText(settledIn)}.`
   if (settledIn !== null) return `At the pace of the last updates, it would have settled ${spanText(-settledIn)} ago.`
+  if (wait !== null && wait > plannedWait) {
+    return `Nothing tells when it settles: the oldest unsettled block has waited for ${spanText(wait)}, and ${spanText(plannedWait)} are planned.`
+  }
   const checkpoint = checkpointIn !== null && checkpointIn > 0 ? `Its checkpoint is due in about ${spanText(checkpointIn)}. ` : ""
   return `${checkpoint}L1 shows too few recent updates to tell when it settles.`
 }
 
-const delaying: ReadonlyArray<string> = ["BacklogGrowing", "CheckpointsStalled", "TurnsNear", "VerifiersOff"]
+const delaying: ReadonlyArray<string> = ["BacklogGrowing", "CheckpointsStalled", "SettlementOverdue", "TurnsNear", "VerifiersOff"]
 
 export const locate = Command.make(
   "locate",
@@ -66,30 +70,33 @@ export const locate = Command.make(
       const url = l1 ?? (yield* l1Variable) ?? join.l1.url
       if (url === undefined) return yield* refuse(`${path} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.`)
 
-      const { follower } = yield* lastingClient(url, join)
-      const reading = yield* Effect.mapError(new Reader(follower, join, join.payer).read, ({ reason }) => {
+      const terms = yield* KnownTerms.follow(join.rollup, yield* termsReader(termsBeside(path), join))
+      const settleWithin = yield* settleWithinBeside(path)
+      const watcher = yield* makeWatcher({ program: "watch", join, settleWithin, terms, url })
+      const { conditions, reading: { standing }, summary } = yield* Effect.mapError(watcher.observe, ({ reason }) => {
         return refuse(`cannot read the rollup on L1: ${reason}. Check --l1 and --join.`)
       })
       const unanswered = ({ reason }: { readonly reason: string }): CannotLocate => {
         return refuse(`no validator shows the batches: ${reason}. Check that the URLs in ${path} answer.`)
       }
-      const tip = { number: reading.standing.tip, hash: reading.standing.tipHash }
+      const tip = { number: standing.tip, hash: standing.tipHash }
       const { batch: { height: settledHeight }, server } = yield* Effect.mapError(findServer(serversOf(join), tip), unanswered)
-      const terms = yield* Effect.scoped(KnownTerms.follow(join.rollup, yield* termsReader(termsBeside(path), join)))
-      const config = terms.after(reading.standing.head.number)
-      const summary = summarize({ ...reading, settledHeight }, config)
       const found = yield* Effect.mapError(locateBlock(block, join, summary, (from) => askBatches(server, from)), unanswered)
 
       const waits = found.stage !== "start" && found.stage !== "settled"
-      const alarms = conditionsOf(summary, config).map(({ _tag }) => _tag).filter((code) => waits && delaying.includes(code))
-      yield* print(json, { ...found, settledHeight, alarms }, [
+      const alarms = conditions.map(({ _tag }) => _tag).filter((code) => waits && delaying.includes(code))
+      const overdue = conditions.filter(({ _tag }) => waits && _tag === "SettlementOverdue")
+      const { plannedWait, wait } = summary.progress
+      yield* print(json, { ...found, settledHeight, alarms, wait, plannedWait }, [
         placeText(found),
-        ...waits ? [outlookText(found)] : [],
+        ...waits ? [outlookText(found, summary.progress)] : [],
+        ...overdue.map((condition) => `Settlement is overdue: ${explainCondition(condition)}.`),
         ...alarms.length === 0 ? [] : [`It may take much longer: \`lignum watch\` shows ${alarms.join(" and ")}.`],
         progressText(summary)
       ])
     },
-    Effect.provide(layerKeptHttp),
+    Effect.scoped,
+    Effect.provide([layerKeptHttp, Alarms.layer]),
     withSentences
   )
 ).pipe(

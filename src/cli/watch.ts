@@ -7,6 +7,7 @@ import logUpdate from "log-update"
 import { JoinFile, readJoinFile } from "../chains/JoinFile.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { l1Flag } from "./urlFlags.ts"
+import { PositiveDuration } from "../domain/FiniteDuration.ts"
 import { Address } from "../domain/Hash.ts"
 import { listenHttp } from "../platform/net/HttpListener.ts"
 import { streamLimits } from "../platform/net/JsonAnswers.ts"
@@ -14,6 +15,7 @@ import { tellServiceManager } from "../platform/process/ServiceManager.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import { KnownTerms } from "../rollup/terms/KnownTerms.ts"
 import { termsBeside, termsReader } from "../rollup/terms/TermsFile.ts"
+import { settleWithinBeside } from "../rollup/watch/SettleWithin.ts"
 import { type Status, statusJson } from "../rollup/watch/Status.ts"
 import { startWatch } from "../rollup/watch/Watch.ts"
 import { makeWatcher, type WatchOptions } from "../rollup/watch/Watcher.ts"
@@ -31,6 +33,10 @@ const flags = {
     Flag.withDescription("The paying account; by default that of join.json, or found on L1"),
     Flag.optional
   ),
+  settleWithin: typedFlag("settle-within", PositiveDuration).pipe(
+    Flag.withDescription("The planned wait; by default that of a rollup.json beside join.json, or what the sizes give"),
+    Flag.optional
+  ),
   port: portFlag.pipe(Flag.withDescription("Serve the page, metrics and probes on this port; 0 picks a free one"), Flag.optional),
   host: Flag.optional(hostFlag),
   hostNames: hostNamesFlag,
@@ -42,7 +48,7 @@ const linesOf = (status: Status): ReadonlyArray<string> => watchLines(status, pr
 
 const textOf = (status: Status): string => linesOf(status).join("\n")
 
-const readOnce = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Status, CannotWatch, Alarms> {
+const readOnce = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Status, CannotWatch, Alarms | Scope.Scope> {
   const { askValidators, refresh, status } = yield* makeWatcher(options)
   yield* Effect.mapError(Effect.all([refresh, askValidators], { concurrency: 2 }), ({ reason }) => {
     return new CannotWatch({ message: `cannot read the rollup on L1: ${reason}. Check --l1 and --join.` })
@@ -83,10 +89,11 @@ export const watch = Command.make(
     if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.` })
     const host = Option.getOrElse(given.host, () => "127.0.0.1")
     const readTerms = yield* termsReader(termsBeside(given.join), join)
+    const settleWithin = Option.getOrUndefined(given.settleWithin) ?? (yield* settleWithinBeside(given.join))
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
       const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms))
-      const options: WatchOptions = { program: "watch", join, terms, url, hostNames: [host, ...hostNames] }
+      const options: WatchOptions = { program: "watch", join, settleWithin, terms, url, hostNames: [host, ...hostNames] }
       if (once) return yield* Console.log((json ? statusJson : textOf)(yield* readOnce(options)))
       const { routes, status } = yield* startWatch(options)
       const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined

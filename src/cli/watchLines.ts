@@ -4,7 +4,7 @@
 import { stripVTControlCharacters } from "node:util"
 import sliceAnsi from "slice-ansi"
 import { alarmLines, bold, dim, marked } from "../platform/monitor/Terminal.ts"
-import { moneyFigures, progressText, proverCells, proverColumns, proversText, roleFigures, settlingFigures } from "../rollup/watch/Figures.ts"
+import { moneyFigures, progressText, proverCells, proverColumns, proversText, roleFigures, settlingFigures, wayOf } from "../rollup/watch/Figures.ts"
 import type { Status, Summary } from "../rollup/watch/Status.ts"
 import { moment, table } from "./output.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
@@ -30,7 +30,8 @@ const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
   const top = [`${marked[verdict.level](verdict.text)}  ${dim(`rollup ${registry} on chain ${chainId}`)}`, ...alarmLines(alarms)]
   if (rollup === null || readAt === null) return top
   const progress = isStale ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.` : progressText(rollup)
-  return [...top, "", progress, "", ...figureLines(rollup), "", ...proverLines(rollup, chainId, columns)]
+  const way = `Last blocks: ${wayOf(rollup).map(([step, height]) => `${step} ${height}`).join(" > ")}`
+  return [...top, "", progress, way, "", ...figureLines(rollup), "", ...proverLines(rollup, chainId, columns)]
 }
 
 /** Breaks a line between words, and goes on below its last column. */

@@ -41,8 +41,12 @@ export const findServer = (servers: ReadonlyArray<string>, tip: Tip): Asked<{ se
   return servers.length === 0 ? Effect.fail({ reason: "join.json names none" }) : Effect.raceAll(servers.map(ask))
 }
 
-export const heightsFrom = (servers: ReadonlyArray<string>): HeightOf => (tip) =>
-  findServer(servers, tip).pipe(
-    Effect.match({ onSuccess: ({ batch }) => batch.height, onFailure: () => null }),
-    Effect.provide(layerHttp)
-  )
+export const askHeight = (
+  servers: ReadonlyArray<string>,
+  tip: Tip
+): Effect.Effect<number | null, never, HttpClient.HttpClient> =>
+  Effect.match(findServer(servers, tip), { onSuccess: ({ batch }) => batch.height, onFailure: () => null })
+
+export const heightsFrom = (servers: ReadonlyArray<string>): HeightOf => (tip) => {
+  return Effect.provide(askHeight(servers, tip), layerHttp)
+}

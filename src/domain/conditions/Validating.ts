@@ -156,6 +156,16 @@ export const validatingConditions = {
       "Update it to geth 1.17.2 or newer. Until then, a new validator asks for witnesses only with " +
       "`--unsafe-witnesses`."
   }),
+  SourceUnfit: kind({
+    severity: "warning",
+    meaning: "A validator's node fails a check of `lignum check source`. Batches go on, but provers may later lack " +
+      "data that only this node can give them.",
+    facts: { subject: Schema.String, ...facts, remedy: Schema.String },
+    about: "subject",
+    message: ({ reason, subject }) => `the chain's node fails the check of ${subject}: ${reason}`,
+    cure: ({ remedy }) => `${remedy} The validator checks again every five minutes.`,
+    usualCure: "Run `lignum check source` with the validator's `--source`, and do what it says."
+  }),
   WitnessMissing: kind({
     severity: "warning",
     after: "10 seconds",
@@ -163,7 +173,7 @@ export const validatingConditions = {
     facts,
     message: ({ reason }) => `this validator has no witness of ${reason}`,
     cure: () =>
-      "Run `lignum check source`. geth needs `--gcmode archive --state.scheme hash`, and its `debug` methods. " +
+      "Run `lignum check source`, which says what the node lacks. " +
       "Keep more than 1 GB free on the disk of `--data`."
   }),
   ValidatorFailing: kind({

@@ -10,6 +10,26 @@ import { kind } from "./Kind.ts"
 const when = (left: number): string => left > 0 ? `in ${spanText(left)}` : "now"
 
 export const watchingConditions = {
+  SettlementOverdue: kind({
+    severity: "blocking",
+    meaning: "The oldest unsettled block has been final for over twice the planned wait. The message says where that " +
+      "block is, and what the validators and L1 show of the cause.",
+    facts: {
+      block: Schema.String,
+      wait: Schema.Finite,
+      planned: Schema.Finite,
+      place: Schema.String,
+      causes: Schema.Array(Schema.String),
+      cures: Schema.Array(Schema.String)
+    },
+    message: ({ block, causes, place, planned, wait }) => {
+      const late = `${block} has been final for ${spanText(wait)}, and should settle within ${spanText(planned)}`
+      return [`${late}: it ${place}`, ...causes].join("; ")
+    },
+    cure: ({ cures }) => cures.join(" "),
+    usualCure: "The alarm says who must act: the team, a validator's operator or the provers. " +
+      "Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md."
+  }),
   BacklogGrowing: kind({
     severity: "warning",
     meaning: "Updates leave more and more blocks behind, and the oldest checkpoint has waited for longer than `targetLag`.",

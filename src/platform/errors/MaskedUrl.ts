@@ -33,3 +33,9 @@ export const withoutKeysOf = (url: string, answer: string): string => {
   const { pathname = "", search = "" } = URL.parse(url) ?? {}
   return (pathname + search).split(/[/?&=]/).filter((part) => part.length >= 8).reduce((text, key) => text.replaceAll(key, "…"), answer)
 }
+
+/** For a text that strangers read. Any failure may quote a URL, or a part of one of the program's own. */
+export const withoutSecrets = (text: string, ownUrls: ReadonlyArray<string>): string => {
+  const masked = text.replace(/\b[a-z]+:\/\/\S*[^\s.,:;)"`]/gi, maskUrl)
+  return ownUrls.reduce((rest, url) => withoutKeysOf(url, rest), masked)
+}

@@ -43,6 +43,7 @@ export const readDeployedRollup = Effect.fn("readDeployedRollup")(function*(path
     genesis: file.genesis,
     keys: at(file.proofSystems[0].keys),
     ledger: file.ledger,
+    settleWithin: file.settleWithin,
     url: file.l1.url,
     deployment: yield* readDeployment(at("join.json")),
     // The account that paid for the deployment also pays for the rollup's transactions.

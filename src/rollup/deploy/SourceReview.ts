@@ -16,7 +16,7 @@ export interface SourcedRollup {
 }
 
 /** Two development chains may have one id. If L1 cannot be asked, the id alone decides. */
-const hasBlock = (chainId: number, url: ProviderUrls | undefined) => (hash: Bytes32): Effect.Effect<boolean> => {
+export const hasBlock = (chainId: number, url: ProviderUrls | undefined) => (hash: Bytes32): Effect.Effect<boolean> => {
   if (url === undefined) return Effect.succeed(true)
   const block = readL1("comparing the source with L1", ({ request }) => {
     return request({ method: "eth_getBlockByHash", params: [hash, false] })

@@ -54,9 +54,10 @@ const prepareDataFolder = Effect.fnUntraced(
     })
 )
 
-const watchRoutes = ({ account, hostNames, join, registersOnly, url }: Posted, terms?: KnownTerms) => {
+const watchRoutes = ({ account, hostNames, join, registersOnly, settleWithin, url }: Posted, terms?: KnownTerms) => {
   const payer = registersOnly ? {} : { account: toAddress(account.address) }
-  return Effect.map(startWatch({ program: "post", join, url, hostNames, terms, ...payer }), ({ routes }) => routes)
+  const watching = startWatch({ program: "post", join, url, hostNames, settleWithin, terms, ...payer })
+  return Effect.map(watching, ({ routes }) => routes)
 }
 
 const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {

@@ -99,6 +99,11 @@ export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): 
     return Math.max(Number(block.number) - depth, 0)
   }),
 
+  head: Effect.flatMap(call(EvmBlock, "eth_getBlockByNumber", ["latest", false]), (block) => {
+    if (block === null) return Effect.fail(behind("the node has no newest block"))
+    return Effect.succeed({ height: Number(block.number), timestamp: BigInt(block.timestamp) })
+  }),
+
   block: Effect.fnUntraced(function*(height) {
     const block = yield* call(EvmBlock, "eth_getBlockByNumber", [toHex(height), false])
     if (block === null) return yield* pruned(`the node lacks block ${height}`)

@@ -32,6 +32,8 @@ export const isGone = ({ code }: SourceFault): boolean => code === "SourcePruned
 export interface Source {
   /** The height of the newest final block. */
   readonly finalHeight: Effect.Effect<number, SourceFault>
+  /** The newest block, on a chain where that may not be final yet. */
+  readonly head?: Effect.Effect<Pick<SourceBlock, "height" | "timestamp">, SourceFault>
   /** A block that is not above the final height. */
   readonly block: (height: number) => Effect.Effect<SourceBlock, SourceFault>
   /** The same without its gas, where that saves the node work. */

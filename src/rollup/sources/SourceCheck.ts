@@ -34,7 +34,10 @@ const fault = (text: string, cure: string): Verdict => ({ result: "fault", text,
 const limit = (text: string, cure: string): Verdict => ({ result: "limit", text, cure })
 
 const otherNode = "Name a running node of the rollup's own chain with --source."
-const gethFlags = "Run geth 1.17.2 or newer with `--gcmode archive --state.scheme hash --http.api eth,debug,web3`."
+const newerGeth = "Update the node to geth 1.17.2 or newer."
+const gethFlags = "Run geth 1.17.2 or newer with `--gcmode archive --state.scheme hash --http.api eth,debug,web3`. " +
+  "geth cannot change the scheme of its data. So unless the node already has the scheme `hash`, sync a second one " +
+  "with these flags and `--syncmode full` into an empty `--datadir`, and name it with --source once it has caught up."
 
 /** geth's default scheme has the states of 128 blocks. */
 const oldAfter = 200
@@ -73,7 +76,7 @@ const checkChainId = Effect.fnUntraced(function*(call: Call, final: SourceBlock,
 
 const checkClient = (client: string | undefined): Verdict => {
   if (client === undefined) return unchecked("the node does not offer `web3_clientVersion`")
-  return haltsOnWitness(client) ? fault(`a request for a witness can halt ${client}`, gethFlags) : ok(client)
+  return haltsOnWitness(client) ? fault(`a request for a witness can halt ${client}`, newerGeth) : ok(client)
 }
 
 const Signs = Schema.Struct({

@@ -2,7 +2,10 @@
  * Serves the parts that provers miss in a witness, from the chain's node.
  *
  * Anyone may ask. So the node gets one lookup at a time, at a limited rate, and never executes a block for it. The
- * callers' addresses take turns, so a caller with a thousand open requests delays another by one request.
+ * callers take turns, so a caller with a thousand open requests delays another by one request.
+ *
+ * Behind a proxy, all callers have one address. So the addresses take turns, and within each, the callers that its
+ * `X-Forwarded-For` names. That needs no trust: a caller who forges the header only divides its own address's turns.
  */
 import { Effect, type Layer, Option, PartitionedSemaphore, Schema } from "effect"
 import { HttpRouter, HttpServerRequest } from "effect/http"
@@ -17,23 +20,46 @@ const pause = "2 millis"
 /** An answer ends after so many hexadecimal digits, because it stays in memory until its caller has read it. */
 const fullAnswer = 128 * 1_024
 
-type FindParts = (caller: string, hashes: ReadonlyArray<Bytes32>) => Effect.Effect<Parts, SourceFault>
+export interface Caller {
+  readonly address: string
+  /** The address that a proxy has added last. A caller may have written the earlier ones. */
+  readonly forwardedFor?: string | undefined
+}
+
+type FindParts = (caller: Caller, hashes: ReadonlyArray<Bytes32>) => Effect.Effect<Parts, SourceFault>
+
+/** Returns a function that runs one piece of work at a time, in the callers' turns. */
+const takingTurns = (): <A, E>(caller: Caller, work: Effect.Effect<A, E>) => Effect.Effect<A, E> => {
+  const turns = PartitionedSemaphore.makeUnsafe<string>({ permits: 1 })
+  const byAddress = new Map<string, { readonly turns: typeof turns; open: number }>()
+  return ({ address, forwardedFor = "" }, work) =>
+    Effect.suspend(() => {
+      const own = byAddress.get(address) ?? { turns: PartitionedSemaphore.makeUnsafe<string>({ permits: 1 }), open: 0 }
+      byAddress.set(address, own)
+      own.open++
+      const leave = Effect.sync(() => --own.open === 0 && byAddress.delete(address))
+      return Effect.ensuring(own.turns.withPermit(forwardedFor)(turns.withPermit(address)(work)), leave)
+    })
+}
 
 export const partFinder = (lookUp: NonNullable<Source["part"]>): FindParts => {
-  const turns = PartitionedSemaphore.makeUnsafe<string>({ permits: 1 })
+  const inTurn = takingTurns()
   return (caller, hashes) =>
-    turns.withPermit(caller)(Effect.gen(function*() {
-      const parts: Array<HexBytes> = []
-      let length = 0
-      for (const hash of hashes) {
-        const part = yield* Effect.delay(lookUp(hash), pause)
-        if (Option.isNone(part)) continue
-        parts.push(part.value)
-        length += part.value.length
-        if (length >= fullAnswer) break
-      }
-      return parts
-    }))
+    inTurn(
+      caller,
+      Effect.gen(function*() {
+        const parts: Array<HexBytes> = []
+        let length = 0
+        for (const hash of hashes) {
+          const part = yield* Effect.delay(lookUp(hash), pause)
+          if (Option.isNone(part)) continue
+          parts.push(part.value)
+          length += part.value.length
+          if (length >= fullAnswer) break
+        }
+        return parts
+      })
+    )
 }
 
 const areHashes = Schema.is(PartHashes)
@@ -43,10 +69,12 @@ export const partRoute = ({ part }: Source): Layer.Layer<never, never, HttpRoute
   const find = part && partFinder(part)
   const serve = Effect.gen(function*() {
     if (find === undefined) return refuse(404, "this kind of source has no parts of witnesses")
-    const { remoteAddress } = yield* HttpServerRequest.HttpServerRequest
+    const { headers, remoteAddress } = yield* HttpServerRequest.HttpServerRequest
     const hashes = String((yield* HttpServerRequest.ParsedSearchParams)["hashes"]).split(",")
     if (!areHashes(hashes)) return refuse(400, usage)
-    return yield* answer(find(Option.getOrElse(remoteAddress, () => ""), hashes), (parts) => parts)
+    const forwardedFor = headers["x-forwarded-for"]?.split(",").at(-1)?.trim()
+    const caller = { address: Option.getOrElse(remoteAddress, () => ""), forwardedFor }
+    return yield* answer(find(caller, hashes), (parts) => parts)
   })
   return HttpRouter.add("GET", "/witness-parts", serve)
 }

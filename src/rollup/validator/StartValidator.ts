@@ -19,16 +19,19 @@ import type { Address } from "../../platform/net/SecureSocket.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { l1Reader } from "../../chains/l1/L1Client.ts"
 import { layerL1 } from "../../chains/l1/view/ViewLayer.ts"
+import { hasBlock } from "../deploy/SourceReview.ts"
 import { layerLedgerFile } from "../ledger/StoredLedger.ts"
 import { witnessFolder } from "../ledger/WitnessFolder.ts"
 import { openSource } from "../sources/openSource.ts"
 import { readTermsFile, termsBeside, termsReader } from "../terms/TermsFile.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import { viewFile } from "../../chains/l1/view/ViewFile.ts"
+import { settleWithinBeside } from "../watch/SettleWithin.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { signalPort } from "./FinalSignal.ts"
 import { isOlderThanGuard } from "./GuardMark.ts"
 import { layerRecordFile } from "./SigningRecord.ts"
+import { keepCheckingSource } from "./SourceFitness.ts"
 import { followLag } from "./SourceLag.ts"
 import { Validator, type ValidatorParts } from "./Validator.ts"
 import { guardWitnesses } from "../sources/EvmClient.ts"
@@ -101,7 +104,9 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
 export const startValidator = Effect.fn("startValidator")(function*(options: ValidatorOptions): Starting<string> {
   const parts = yield* openParts(options)
   const { join } = parts
-  const validator = Effect.map(l1Reader, (client) => Validator.layer({ ...parts, signal: signalPort(client, join) }))
+  const validator = Effect.map(l1Reader, (client) => {
+    return Validator.layer({ ...parts, signal: signalPort(client, join), providers: options.l1 })
+  })
   const services = yield* Layer.unwrap(validator).pipe(
     Layer.provideMerge(layerL1({ deployment: join, url: options.l1 })),
     Layer.provideMerge(Layer.merge(Alarms.layer, layerHttp)),
@@ -114,9 +119,13 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
       return new ConfigurationUnusable({ path: options.join, reason })
     })
   )
-  const { heightOf, lag, terms } = Context.get(services, Validator)
-  const own = { heightOf, sourceLag: yield* Effect.provideContext(followLag(lag), services) }
-  const watch = yield* Effect.provideContext(startWatch({ program: "validator", join, own, terms, url: options.l1 }), services)
+  const { heightOf, lag, report, state, terms } = Context.get(services, Validator)
+  const own = { heightOf, report, state, sourceLag: yield* Effect.provideContext(followLag(lag), services) }
+  const settleWithin = yield* settleWithinBeside(options.join)
+  const watching = startWatch({ program: "validator", join, own, settleWithin, terms, url: options.l1 })
+  const watch = yield* Effect.provideContext(watching, services)
+  const l1 = { chainId: join.chainId, hasBlock: hasBlock(join.chainId, options.l1) }
+  yield* Effect.forkScoped(Effect.provideContext(keepCheckingSource(parts.source, { l1 }), services))
   const warn = () =>
     Effect.logWarning(
       `L1 has not shown the rollup yet. Check that --l1 is chain ${join.chainId}, and has the registry ${join.registry}`

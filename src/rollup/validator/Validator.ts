@@ -32,14 +32,18 @@ import type { Source } from "../sources/Source.ts"
 import { KnownTerms } from "../terms/KnownTerms.ts"
 import type { TermsReader } from "../terms/TermsFile.ts"
 import { agreedTerms, askTerms } from "../terms/ValidatorTerms.ts"
+import type { ValidatorState } from "../watch/Status.ts"
 import { batchLedger } from "./BatchLedger.ts"
 import { BatchMaker, makingBatches } from "./BatchMaker.ts"
 import { BatchStore, type StoreFault } from "./BatchStore.ts"
 import { checkpointServers } from "./CheckpointServers.ts"
 import { FinalSignal, type SignalPort } from "./FinalSignal.ts"
+import { FinalTimes } from "./FinalTimes.ts"
 import { L1Follower } from "./L1Follower.ts"
 import { copyFromPeers } from "./PeerCopy.ts"
+import { Reporter } from "./Reporter.ts"
 import { type Refusal, Signer } from "./Signer.ts"
+import { nameOf } from "./SigningRecord.ts"
 import { SlashingProtection } from "./SlashingProtection.ts"
 import { type LagReading, measureLag } from "./SourceLag.ts"
 import { validatorRoutes } from "./ValidatorRoutes.ts"
@@ -66,6 +70,8 @@ export interface ValidatorParts {
   readonly restartAt?: Restart | undefined
   /** The changes of terms that the operator accepts. */
   readonly readTerms?: TermsReader | undefined
+  /** The URLs of L1's providers, whose keys no report may show. */
+  readonly providers?: string | undefined
 }
 
 type Needs = L1 | Alarms | HttpClient.HttpClient
@@ -75,10 +81,12 @@ export class Validator extends Context.Service<Validator, {
   readonly terms: KnownTerms
   readonly offer: Effect.Effect<Offer, Refusal>
   readonly sign: (parent: string, number: number) => Effect.Effect<Signed, Refusal>
+  readonly report: Reporter["report"]
   /** All of the above over HTTP, and the batches for other validators. */
   readonly routes: Layer.Layer<never, never, HttpRouter.HttpRouter>
   readonly heightOf: HeightOf
   readonly lag: LagReading
+  readonly state: Effect.Effect<ValidatorState, StoreFault>
 }>()("lignum/Validator") {
   /** It makes its own view, because it must hear that view's events from the first one on. */
   static layer(parts: ValidatorParts): Layer.Layer<Validator | RollupView, StoreFault | LedgerMismatch, Needs> {
@@ -99,7 +107,7 @@ const isTrouble = ({ cause, severity }: Alarm): boolean =>
   cause._tag === "StepFailing" ? cause.step === makingBatches : severity !== "warning" && !(cause._tag in watchingConditions)
 
 const make = Effect.fnUntraced(function*(
-  { batches, join, readTerms, restartAt: restart, signal, signing, source, witnesses: folder }: ValidatorParts,
+  { batches, join, providers = "", readTerms, restartAt: restart, signal, signing, source, witnesses: folder }: ValidatorParts,
   heard: Set<L1Event>
 ): Effect.fn.Return<Validator["Service"], StoreFault | LedgerMismatch, Needs | RollupView | Scope.Scope> {
   const l1 = yield* L1
@@ -145,7 +153,10 @@ const make = Effect.fnUntraced(function*(
   }
   const witnesses = source.witness && folder &&
     new WitnessStore({ source, store, maker, folder, present, usualWait, maxBlocks: pace.maxBlocks })
+  const tip = Effect.map(present, (rollup) => rollup.tip.number)
+  const reporter = new Reporter({ store, alarms, providers, times: yield* FinalTimes.open(batches, source) })
   yield* superviseLoops({
+    "node-follower": reporter.followNode(tip),
     "checkpoint-follower": follower.followCheckpoints(),
     "finality-follower": follower.followFinality(),
     "batch-maker": isMirror ? Effect.andThen(learnTerms, maker.run()) : maker.run(),
@@ -166,10 +177,18 @@ const make = Effect.fnUntraced(function*(
     return { ...own, ...stated, ...inherited, ...trouble !== undefined && { trouble } }
   })
   const sign = (parent: string, number: number) => signer?.sign(parent, number) ?? withoutKey
-  const routes = Layer.mergeAll(routesOf(ledger, witnesses?.open), validatorRoutes(store, { offer, sign }), partRoute(source))
+  const { report } = reporter
+  const ownRoutes = validatorRoutes(store, { offer, report, sign })
+  const routes = Layer.mergeAll(routesOf(ledger, witnesses?.open), ownRoutes, partRoute(source))
   const heightOf: HeightOf = ({ hash, number }) =>
     Effect.match(store.at(number), { onSuccess: ([own]) => own?.header.hash === hash ? own.height : null, onFailure: () => null })
-  const tip = Effect.map(present, (rollup) => rollup.tip.number)
   const lag = measureLag({ source, store, tip, blockTimeAfter: (number) => terms.after(number).blockTime })
-  return { ledger, terms, offer, sign, routes, heightOf, lag }
+  const state = Effect.gen(function*() {
+    const publicKey = signing?.key.publicKey ?? null
+    const signed = publicKey && (yield* store.lastSigned(nameOf({ ...l1, publicKey })))
+    const { publicKeys } = (yield* present).validators.at(-1)!
+    const isSeated = publicKey !== null && publicKeys.includes(publicKey)
+    return { publicKey, isSeated, newestBatch: store.standing.newest.header.number, lastSigned: signed ?? null }
+  })
+  return { ledger, terms, offer, sign, report, routes, heightOf, lag, state }
 })

@@ -5,6 +5,7 @@ import { Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerRequest } from "effect/http"
 import { Batch } from "../../domain/source/Batch.ts"
 import { Offer, Signed } from "../../domain/source/Offer.ts"
+import { ValidatorReport } from "../../domain/source/ValidatorReport.ts"
 import { answer, encoderOf, withNumber } from "../../platform/net/JsonAnswers.ts"
 import type { BatchStore } from "./BatchStore.ts"
 import type { Validator } from "./Validator.ts"
@@ -17,18 +18,21 @@ const answerWith = <A, I>(schema: Schema.Codec<A, I>) => {
 }
 const answerBatches = answerWith(Schema.Array(Batch))
 const answerOffer = answerWith(Offer)
+const answerReport = answerWith(ValidatorReport)
 const answerSigned = answerWith(Signed)
 
 export const validatorRoutes = (
   store: BatchStore,
-  { offer, sign }: Pick<Validator["Service"], "offer" | "sign">
+  { offer, report, sign }: Pick<Validator["Service"], "offer" | "report" | "sign">
 ): Layer.Layer<never, never, HttpRouter.HttpRouter> => {
   const signature = (number: number) => Effect.flatMap(HttpServerRequest.ParsedSearchParams, ({ parent }) => {
     return answerSigned(sign(String(parent), number))
   })
+  const progress = (settled: number) => withNumber("checkpointed", (checkpointed) => answerReport(report({ settled, checkpointed })))
   return Layer.mergeAll(
     HttpRouter.add("GET", "/batches", withNumber("from", (from) => answerBatches(store.batchesFrom(from)))),
     HttpRouter.add("GET", "/offer", answerOffer(offer)),
+    HttpRouter.add("GET", "/progress", withNumber("settled", progress)),
     HttpRouter.add("GET", "/signature", withNumber("number", signature))
   )
 }

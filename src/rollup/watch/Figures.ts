@@ -4,7 +4,7 @@
 import { ether, gwei, shortAmount } from "../../domain/AmountText.ts"
 import { heightText, wordsFor } from "../../domain/BatchWords.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
-import type { ProverRecord, Runway, Summary } from "./Status.ts"
+import type { ProverRecord, Runway, Status, Summary } from "./Status.ts"
 
 export interface Figure {
   readonly name: string
@@ -36,11 +36,48 @@ export const progressText = (summary: Summary): string => {
   return inWordsOf(summary, `${settled}. Checkpoints reach block ${checkpointedBlock}, and the last came ${ago(summary, lastCheckpointAt)}.`)
 }
 
-const lagFigure = ({ settling: { checkpointedBlock, isLagExact, lag, settledBlock } }: Summary): Figure => {
-  const blocks = checkpointedBlock - settledBlock
-  if (blocks <= 0) return { name: "lag", value: "none", note: "all checkpoints are settled" }
-  const note = `${blocks === 1 ? "1 block waits" : `${blocks} blocks wait`} for an update`
-  return { name: "lag", value: `${isLagExact ? "" : "at least "}${spanText(lag)}`, note, alarm: "BacklogGrowing" }
+const stageTexts = { unbatched: "a batch", batched: "a checkpoint", checkpointed: "the provers" }
+
+const waitFigure = ({ progress: { isWaitExact, oldest, plannedWait, wait } }: Summary): Figure => {
+  const figure = { name: "wait", alarm: "SettlementOverdue" }
+  const planned = `up to ${spanText(plannedWait)} is planned`
+  if (wait === null) return { ...figure, value: unknown, note: `no server tells whether blocks wait; ${planned}` }
+  if (oldest === null) return { ...figure, value: "none", note: `all final blocks are settled; ${planned}` }
+  const block = oldest.block === null ? "the oldest final block" : `block ${oldest.block}`
+  const note = `${block} waits for ${stageTexts[oldest.stage]}; ${planned}`
+  return { ...figure, value: `${isWaitExact ? "" : "at least "}${spanText(wait)}`, note }
+}
+
+/** The steps of a block's way, with the last block that has taken each. A sequencer tells only of the last two. */
+export const wayOf = ({ progress: { heights }, settling }: Summary): ReadonlyArray<readonly [string, string]> =>
+  Object.entries(heights)
+    .filter(([, height]) => height !== null || settling.settledHeight !== undefined)
+    .map(([step, height]) => [step, height === null ? unknown : height.toLocaleString("en")])
+
+export const validatorFigures = ({ alarms, sourceLag, validator }: Status): ReadonlyArray<Figure> => {
+  if (validator === undefined) return []
+  const { isSeated, lastSigned, newestBatch, publicKey } = validator
+  const late = alarms.some(({ code }) => code === "BatchesLate") && typeof sourceLag === "number"
+  const batch = {
+    name: "newest batch",
+    value: `${newestBatch}`,
+    note: late ? `${spanText(sourceLag)} behind its node` : "made from this validator's own node",
+    alarm: "BatchesLate"
+  }
+  if (publicKey === null) return [{ name: "role", value: "mirror", note: "it has no key, and signs nothing" }, batch]
+  const key = `its key begins with ${publicKey.slice(0, 12)}`
+  return [
+    isSeated
+      ? { name: "role", value: "validator", note: `${key}; L1's validator set has it` }
+      : { name: "role", value: "not in office", note: `${key}; it signs once a hand-over has put it into L1's set` },
+    batch,
+    {
+      name: "last signature",
+      value: lastSigned === null ? "none" : `batch ${lastSigned}`,
+      note: "it signs when a poster asks",
+      alarm: "SigningRecordIncomplete"
+    }
+  ]
 }
 
 const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, reverts } }: Summary): Array<Figure> => {
@@ -61,8 +98,15 @@ const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, r
   ]
 }
 
-export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> =>
-  [lagFigure(summary), ...deadlineFigures(summary)].map((figure) => ({ ...figure, note: inWordsOf(summary, figure.note) }))
+export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => {
+  const { termsChangeAt } = summary.progress
+  const terms = { name: "new terms", value: `from batch ${termsChangeAt}`, note: "`lignum terms` shows them" }
+  return [
+    waitFigure(summary),
+    ...deadlineFigures(summary).map((figure) => ({ ...figure, note: inWordsOf(summary, figure.note) })),
+    ...termsChangeAt === null ? [] : [terms]
+  ]
+}
 
 const runwayText = (summary: Summary, { balanceWei, days, perDayWei }: Runway): Pick<Figure, "note" | "value"> => {
   const [holds, window] = [`holds ${ether(balanceWei)}`, windowText(summary)]

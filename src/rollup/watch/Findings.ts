@@ -62,7 +62,7 @@ function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: num
   else if (account.days !== null && account.days < leastDays) yield { ...low, left: account.days * day }
 }
 
-/** @param before the conditions of the last summary */
+/** The contracts' deadlines and the rollup's money. `before` has the conditions of the last summary. */
 export const conditionsOf = (
   summary: Summary,
   rollup: RollupConfig,
@@ -73,8 +73,9 @@ export const conditionsOf = (
   ...moneyConditions(summary, rollup, before.includes("PayerRunningOut") ? lowDays.end : lowDays.begin)
 ]
 
-const headlinesOf = ({ l1: { time }, settling: { deadlines } }: Summary): Readonly<Record<string, string>> => ({
+const headlinesOf = ({ l1: { time }, progress, settling: { deadlines } }: Summary): Readonly<Record<string, string>> => ({
   VerifiersOff: "settling is switched off",
+  SettlementOverdue: `a final block has waited for ${spanText(progress.wait ?? 0)}`,
   BacklogGrowing: "settlement falls behind",
   BatchesLate: "behind the chain",
   ValidatorBehind: "a validator is behind the chain",

@@ -2,7 +2,8 @@
  * Asks the validators whether they are behind their chain. L1 shows that only once a third of them are.
  */
 import { Effect, Schema } from "effect"
-import { askJson, layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import type { HttpClient } from "effect/http"
+import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { Condition } from "../../domain/Condition.ts"
 
 const Told = Schema.Struct({ alarms: Schema.Array(Schema.Struct({ code: Schema.String })), sourceLag: Schema.Finite })
@@ -18,8 +19,7 @@ const ask = Effect.fnUntraced(
 )
 
 /** A validator that does not answer is for `lignum post` to report. */
-export const findLaggards = (urls: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Condition>> =>
-  Effect.forEach(urls, (url) => ask(url), { concurrency: "unbounded" }).pipe(
-    Effect.map((found) => found.flat()),
-    Effect.provide(layerHttp)
-  )
+export const findLaggards = (
+  urls: ReadonlyArray<string>
+): Effect.Effect<ReadonlyArray<Condition>, never, HttpClient.HttpClient> =>
+  Effect.map(Effect.forEach(urls, (url) => ask(url), { concurrency: "unbounded" }), (found) => found.flat())

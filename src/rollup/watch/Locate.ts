@@ -54,7 +54,7 @@ const roundUp = (value: number, step: number): number => Math.ceil(value / step)
 export const locateBlock = Effect.fnUntraced(function*<E, R>(
   block: number,
   join: JoinFile,
-  { l1, settling }: Summary,
+  { l1, progress, settling }: Summary,
   ask: Ask<E, R>
 ): Effect.fn.Return<Whereabouts, E, R> {
   const { checkpointedBlock: head, growth, lastCheckpointAt, lastUpdateAt, settledBlock: tip, usualDelay } = settling
@@ -73,7 +73,8 @@ export const locateBlock = Effect.fnUntraced(function*<E, R>(
 
   const checkpointIn = (batch: number): number => {
     const checkpoint = roundUp(batch, join.rollup.checkpointInterval)
-    if (checkpoint > newest) return Math.round((checkpoint - newest) * pace.time)
+    // A chain that has paused would otherwise get the same estimate for ever.
+    if (checkpoint > newest) return Math.round((checkpoint - newest) * pace.time - (progress.quietFor ?? 0))
     return Math.round(Math.min(lastCheckpointAt - l1.time + (checkpoint - head) * pace.time, 0))
   }
   const end = tip + roundUp(number - tip, join.settling.blocksPerUpdate)
@@ -82,10 +83,13 @@ export const locateBlock = Effect.fnUntraced(function*<E, R>(
   const perMillisecond = growth && 1 / pace.time - growth.blocks / (l1.time - growth.since)
   const inQueue = perMillisecond && (lastUpdateAt ?? l1.time) - l1.time + (end - tip) / perMillisecond
   const isUnknown = onTime === null || settling.phase === "off" || (perMillisecond !== null && perMillisecond <= 0)
+  const settledIn = isUnknown ? null : Math.round(Math.max(onTime, inQueue ?? -Infinity))
+  // A revert gives a block a new checkpoint, and with it a new estimate. Only a measured pace says more by then.
+  const isDoubtful = (progress.wait ?? 0) > progress.plannedWait && perMillisecond === null && (settledIn ?? 0) > 0
   return {
     ...place,
     stage: number > newest ? "unbatched" : number > head ? "batched" : "checkpointed",
     checkpointIn: number > head ? checkpointIn(number) : null,
-    settledIn: isUnknown ? null : Math.round(Math.max(onTime, inQueue ?? -Infinity))
+    settledIn: isDoubtful ? null : settledIn
   }
 })

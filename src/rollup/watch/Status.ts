@@ -66,12 +66,36 @@ export interface Runway {
   readonly days: number | null
 }
 
+/** The last block at each step of the way to L1. With a source, these are the chain's blocks, and not batches. */
+export type Heights = Readonly<Record<"head" | "final" | "batched" | "checkpointed" | "settled", number | null>>
+
+/** How the users' blocks fare, as opposed to the contracts' deadlines. */
+export interface Progress {
+  readonly heights: Heights
+  /** The time for which the oldest unsettled block has been final. 0 if nothing waits. */
+  readonly wait: number | null
+  /** `false` if only L1's checkpoints tell of that block, which may have waited longer. */
+  readonly isWaitExact: boolean
+  readonly plannedWait: number
+  /** That block, if there is one. With a source, `batch` is its batch, and `block` is its height in the chain. */
+  readonly oldest: {
+    readonly block: number | null
+    readonly batch: number | null
+    readonly stage: "unbatched" | "batched" | "checkpointed"
+  } | null
+  /** The time since the chain's newest final block became final. */
+  readonly quietFor: number | null
+  /** The first batch of the next change of terms. */
+  readonly termsChangeAt: number | null
+}
+
 export interface Summary {
   /** All times of the summary are by L1's clock, which shows `time`. */
   readonly l1: { readonly block: number; readonly time: number; readonly baseFeeWei: bigint }
   /** The time whose events all shares and estimates are from. */
   readonly window: { readonly from: number; readonly to: number } | null
   readonly settling: Settling
+  readonly progress: Progress
   /** The most blocks that waited, in equal parts of the window. */
   readonly backlog: ReadonlyArray<number>
   readonly registeredProvers: number
@@ -96,6 +120,22 @@ export interface Summary {
   readonly successor: { readonly contract: Address; readonly dueAt: number; readonly skipsProofsTo?: number } | null
 }
 
+export interface ValidatorState {
+  /** `null` for a mirror. */
+  readonly publicKey: string | null
+  /** Whether L1's validator set has the key. */
+  readonly isSeated: boolean
+  readonly newestBatch: number
+  readonly lastSigned: number | null
+}
+
+/** The longest wait in each of equal parts of a time, by this machine's clock. */
+export interface WaitHistory {
+  readonly from: number
+  readonly step: number
+  readonly waits: ReadonlyArray<number | null>
+}
+
 export interface Status {
   readonly program: Program
   readonly chainId: number
@@ -107,6 +147,9 @@ export interface Status {
   /** Whether the newest attempt to read L1 has failed. */
   readonly isStale: boolean
   readonly rollup: Summary | null
+  /** Since the program's start, and for at most a day. */
+  readonly history?: WaitHistory | undefined
+  readonly validator?: ValidatorState | undefined
   /** Only of a validator: how far its batches and witnesses are behind the chain. */
   readonly sourceLag?: number | null
 }

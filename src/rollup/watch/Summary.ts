@@ -13,6 +13,7 @@ import { day } from "../../domain/SpanText.ts"
 import { absentLeadersIn } from "./AbsentLeaders.ts"
 import { backlogIn, type Events, lastTimeOf, leftoversIn, only, proversIn, timeOf, total } from "./Activity.ts"
 import { growthOf } from "./Growth.ts"
+import { progressOf, type Told } from "./Progress.ts"
 import type { WatchedState } from "./WatchedState.ts"
 import type { Deadlines, Runway, Settling, Summary } from "./Status.ts"
 
@@ -148,16 +149,18 @@ const governanceOf = ({ governor, pendingGovernor, validatorCount }: WatchedStat
   quorum: quorumOf(validatorCount)
 })
 
-export const summarize = (reading: Reading, config: RollupConfig): Summary => {
+export const summarize = (reading: Reading, config: RollupConfig, told: Told): Summary => {
   const { parameters, price } = config
   const { account, events, l1, standing } = reading
   const { fund, multiplier, reserve, successor } = standing
   const [window, chain] = [windowOf(reading), liveChain(reading)]
   const isPending = successor !== null && l1.time <= successor.expiresAt
+  const settling = settlingOf(reading, chain, config)
   return {
     l1,
     window,
-    settling: settlingOf(reading, chain, config),
+    settling,
+    progress: progressOf(reading, settling, told),
     backlog: backlogIn(events, standing, window),
     registeredProvers: standing.proverCount,
     provers: proversIn(events, standing),

@@ -41,6 +41,18 @@ export const watchFamilies: Families<Status> = {
   lignum_rollup_settled_height: ofRollup("With a source, its last settled block.", ({ settling }) => settling.settledHeight ?? null),
   lignum_validator_lag_seconds: gauge("How far a validator is behind its chain.", ({ sourceLag = null }) => seconds(sourceLag)),
   lignum_rollup_checkpointed_block: ofRollup("Newest checkpoint's block.", ({ settling }) => settling.checkpointedBlock),
+  lignum_rollup_wait_seconds: ofRollup(
+    "Time for which the oldest unsettled block has been final.",
+    ({ progress }) => seconds(progress.wait)
+  ),
+  lignum_rollup_planned_wait_seconds: ofRollup(
+    "Planned wait from a final block to its settlement.",
+    ({ progress }) => seconds(progress.plannedWait)
+  ),
+  lignum_rollup_height: ofRollup(
+    "Last block at each step: head, final, batched, checkpointed and settled.",
+    ({ progress }) => Object.entries(progress.heights).flatMap(([step, at]) => at === null ? [] : [[{ step }, at] as const])
+  ),
   lignum_rollup_lag_seconds: ofRollup("Age of the oldest checkpoint that waits.", ({ settling }) => seconds(settling.lag)),
   lignum_rollup_until_turns_seconds: until("Time until turns begin, while blocks wait.", "turnsAt"),
   lignum_rollup_until_revert_seconds: until("Time until a revert is possible, while blocks wait.", "revertAt"),

@@ -18,6 +18,9 @@ export interface WatchedState extends Governance {
   readonly stateUpdate: Address
   readonly headId: CheckpointId
   readonly reverts: number
+  /** The tip at the last revert. */
+  readonly floor: number
+  readonly deployedAt: number
   readonly successor: {
     readonly contract: Address
     readonly dueAt: number
@@ -52,13 +55,18 @@ const verifierIds = [1, 2, 3, 4]
 
 export const millis = (seconds: bigint | number): number => 1_000 * Number(seconds)
 
-export const readWatchedState = async (client: PublicClient, contracts: Contracts, block: bigint): Promise<WatchedState> => {
+export const readWatchedState = async (
+  client: PublicClient,
+  contracts: Contracts & { readonly genesis: CheckpointId },
+  block: bigint
+): Promise<WatchedState> => {
   const registry = registryGetters(contracts)
   const vault = vaultGetters(contracts)
   const { count, proverAt } = proverGetters(contracts)
-  const { successionDelay, successor, ...lasting } = await readAt(client, block, {
+  const { genesis, successionDelay, successor, ...lasting } = await readAt(client, block, {
     ...Struct.pick(registry, ["stateUpdate", "headId", "successor", "successionDelay"]),
-    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount"]),
+    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount", "floor"]),
+    genesis: registry.record(contracts.genesis),
     ...Struct.pick(vault, ["owed", "fund"]),
     reverts: registry.generation,
     proverCount: count,
@@ -83,6 +91,7 @@ export const readWatchedState = async (client: PublicClient, contracts: Contract
       expiresAt: millis(successor.dueAt) + millis(successionDelay),
       ...skipsProofsTo === undefined ? {} : { skipsProofsTo }
     },
+    deployedAt: millis(genesis.registeredAt),
     head: { number: head.number, registeredAt: millis(head.registeredAt) },
     tip: tip.number,
     tipHash: tip.hash,

@@ -1,26 +1,40 @@
 /**
  * Keeps a rollup's newest summary, and the alarms in step with it.
  */
-import { Clock, Effect, Option, Stream } from "effect"
-import type { JoinFile } from "../../chains/JoinFile.ts"
+import { Clock, Context, type Duration, Effect, Layer, Option, type Scope, Stream } from "effect"
+import { HttpClient } from "effect/http"
+import type { JoinFile, RollupConfig } from "../../chains/JoinFile.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
 import { lastingClient } from "../../chains/l1/L1Client.ts"
-import { type HeightOf, heightsFrom, serversOf } from "../../chains/ledger/Heights.ts"
+import { askHeight, type HeightOf, serversOf } from "../../chains/ledger/Heights.ts"
+import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
 import { alarmInBatches, heightText, wordsFor } from "../../domain/BatchWords.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
-import type { ConditionCode } from "../../domain/Condition.ts"
+import type { Condition } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
-import { maskUrl, withoutKeysOf } from "../../platform/errors/MaskedUrl.ts"
+import { plannedWait } from "../../domain/source/PlannedWait.ts"
+import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
 import { activeAlarm, type ShownAlarm } from "../../platform/monitor/Health.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import type { KnownTerms } from "../terms/KnownTerms.ts"
 import { conditionsOf, verdictOf } from "./Findings.ts"
+import { type AskReport, Informants } from "./Informants.ts"
 import { findLaggards } from "./Laggards.ts"
+import { findOverdue } from "./Overdue.ts"
 import { Reader } from "./Reader.ts"
-import type { Program, Status } from "./Status.ts"
-import { summarize } from "./Summary.ts"
+import type { Program, Status, Summary, ValidatorState } from "./Status.ts"
+import { type Reading, summarize } from "./Summary.ts"
+import { withWait } from "./WaitHistory.ts"
 import type { WatchedState } from "./WatchedState.ts"
+
+/** What a validator knows by itself. Other programs ask the validators. */
+interface OwnKnowledge {
+  readonly heightOf: HeightOf
+  readonly report: AskReport
+  readonly state: Effect.Effect<ValidatorState, unknown>
+  readonly sourceLag: () => number | null
+}
 
 export interface WatchOptions {
   readonly program: Program
@@ -33,54 +47,98 @@ export interface WatchOptions {
   readonly account?: Address | undefined
   /** Names beside `localhost` under which browsers reach the program. A validator is public, and answers to all. */
   readonly hostNames?: ReadonlyArray<string> | undefined
-  /** What a validator knows by itself. Other programs ask the validators. */
-  readonly own?: { readonly heightOf: HeightOf; readonly sourceLag: () => number | null } | undefined
+  /** The wait that the team has promised. Default: it follows from the sizes. */
+  readonly settleWithin?: Duration.Duration | undefined
+  readonly own?: OwnKnowledge | undefined
 }
 
-/** Strangers read a validator's alarms, and any failure may quote a URL with a password or an API key. */
-const withoutSecrets = (alarm: Alarm, providers: string): ShownAlarm => {
-  const clean = (text: string): string => {
-    const masked = text.replace(/\b[a-z]+:\/\/\S*[^\s.,:;)"`]/gi, maskUrl)
-    return urlsOf(providers).reduce((rest, url) => withoutKeysOf(url, rest), masked)
-  }
+export interface WatcherParts {
+  readonly reader: Pick<Reader, "read">
+  readonly alarms: Alarms["Service"]
+  readonly http: HttpClient.HttpClient
+}
+
+/** One look at the rollup. */
+export interface Observation {
+  readonly reading: Reading
+  readonly summary: Summary
+  readonly conditions: ReadonlyArray<Condition>
+}
+
+/** Strangers read a validator's alarms. */
+const shownAlarm = (alarm: Alarm, providers: string): ShownAlarm => {
+  const clean = (text: string): string => withoutSecrets(text, urlsOf(providers))
   return { ...activeAlarm(alarm), message: clean(alarm.message), cure: clean(alarm.cure) }
 }
 
 export class Watcher {
   readonly #options: WatchOptions
-  readonly #reader: Reader
-  readonly #alarms: Alarms["Service"]
-  #known: Pick<Status, "isStale" | "readAt" | "rollup"> = { readAt: null, isStale: false, rollup: null }
-  #raised: ReadonlyArray<ConditionCode> = []
+  readonly #parts: WatcherParts
+  readonly #informants: Informants
+  #known: Pick<Status, "history" | "isStale" | "readAt" | "rollup" | "validator"> = {
+    readAt: null,
+    isStale: false,
+    rollup: null
+  }
+  #raised: ReadonlyArray<Condition["_tag"]> = []
   #settled: { readonly hash: string; readonly height: number | null } | undefined
 
-  constructor(options: WatchOptions, reader: Reader, alarms: Alarms["Service"]) {
+  constructor(options: WatchOptions, parts: WatcherParts) {
     this.#options = options
-    this.#reader = reader
-    this.#alarms = alarms
+    this.#parts = parts
+    this.#informants = new Informants(options.join, options.own?.report)
   }
 
-  /** Reads L1 once. After a failure, the last summary and its alarms stay. */
+  /** Reads L1, and asks the validators about its tip. It raises no alarm. */
+  readonly observe: Effect.Effect<Observation, L1Unavailable> = Effect.gen({ self: this }, function*() {
+    const { join, terms } = this.#options
+    const read = yield* this.#parts.reader.read
+    const asking = Effect.all([this.#heightAt(read.standing), this.#informants.ask(read.standing)], { concurrency: 2 })
+    const [settledHeight, told] = yield* this.#withHttp(asking)
+    const reading = { ...read, settledHeight }
+    const config = terms?.after(read.standing.head.number) ?? join.rollup
+    const termsChanges = terms?.changes.map(({ fromBatch }) => fromBatch)
+    const summary = summarize(reading, config, { ...told, termsChanges, plannedWait: this.#plannedWait(read, config) })
+    const found = conditionsOf(summary, config, this.#raised)
+    const evidence = { reading, summary, config, found, validators: told.validators }
+    const overdue = findOverdue(evidence, this.#raised.includes("SettlementOverdue"))
+    return { reading, summary, conditions: [...overdue, ...found] }
+  })
+
+  /** Observes once. After a failure, the last summary and its alarms stay. */
   readonly refresh: Effect.Effect<void, L1Unavailable> = Effect.gen({ self: this }, function*() {
-    const { join, program, terms } = this.#options
-    const reading = yield* this.#reader.read
-    const config = terms?.after(reading.standing.head.number) ?? join.rollup
-    const settledHeight = yield* this.#heightAt(reading.standing)
-    const rollup = summarize({ ...reading, settledHeight }, config)
-    const found = conditionsOf(rollup, config, this.#raised)
-    yield* this.#alarms.observe("the rollup's watcher", found)
-    const [before, tip] = [this.#known.rollup?.settling.settledBlock, rollup.settling.settledBlock]
-    this.#raised = found.map(({ _tag }) => _tag)
-    this.#known = { readAt: yield* Clock.currentTimeMillis, isStale: false, rollup }
+    const { own, program } = this.#options
+    const { conditions, summary: rollup } = yield* this.observe
+    const state = own && Effect.timeout(own.state, "1 second")
+    const validator = state && (yield* Effect.orElseSucceed(state, () => this.#known.validator))
+    yield* this.#parts.alarms.observe("the rollup's watcher", conditions)
+    const before = this.#known.rollup?.settling.settledBlock
+    const { settledBlock: tip, settledHeight } = rollup.settling
+    const readAt = yield* Clock.currentTimeMillis
+    const history = withWait(this.#known.history, readAt, rollup.progress.wait)
+    this.#raised = conditions.map(({ _tag }) => _tag)
+    this.#known = { readAt, isStale: false, rollup, history, validator }
     const news = wordsFor(settledHeight)(`L1 has settled up to block ${tip}${heightText(settledHeight)}`)
     if (program !== "validator" && tip > (before ?? tip)) yield* Effect.logInfo(news)
   }).pipe(Effect.tapCause(() => Effect.sync(() => (this.#known = { ...this.#known, isStale: true }))))
+
+  /** The oldest block may have been cut by other terms than the newest one. The slower ones count. */
+  #plannedWait({ standing }: Reading, config: RollupConfig): number {
+    const { join, settleWithin, terms } = this.#options
+    const { blocksPerUpdate } = join.settling
+    const sizes = [config, terms?.after(standing.tip) ?? config]
+    return Math.max(...sizes.map((each) => plannedWait({ ...each, blocksPerUpdate, settleWithin })))
+  }
+
+  #withHttp<A>(asking: Effect.Effect<A, never, HttpClient.HttpClient>): Effect.Effect<A> {
+    return Effect.provideService(asking, HttpClient.HttpClient, this.#parts.http)
+  }
 
   readonly #heightAt = Effect.fnUntraced(function*(this: Watcher, { tip: number, tipHash: hash }: WatchedState) {
     const { join, own } = this.#options
     if (join.source === undefined || number === 0) return join.source?.start.height
     const known = this.#settled?.hash === hash ? this.#settled.height : null
-    const height = known ?? (yield* (own?.heightOf ?? heightsFrom(serversOf(join)))({ hash, number }))
+    const height = known ?? (yield* own?.heightOf({ hash, number }) ?? askHeight(serversOf(join), { hash, number }))
     this.#settled = { hash, height }
     return height
   })
@@ -88,22 +146,24 @@ export class Watcher {
   readonly askValidators: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     const { join: { validators = [] }, program } = this.#options
     if (program === "validator" || validators.length === 0) return
-    yield* this.#alarms.observe("the validators' pace", yield* findLaggards(validators.map(({ url }) => url)))
+    const laggards = yield* this.#withHttp(findLaggards(validators.map(({ url }) => url)))
+    yield* this.#parts.alarms.observe("the validators' pace", laggards)
   })
 
   /** Answers from memory, with all alarms of the program. */
   readonly status: Effect.Effect<Status> = Effect.gen({ self: this }, function*() {
     const { join: { chainId, registry, source }, own, program, url } = this.#options
-    const on = Option.getOrElse(yield* Stream.runHead(this.#alarms.changes), () => [])
-    const alarms = on.map((alarm) => withoutSecrets(alarm, url))
+    const on = Option.getOrElse(yield* Stream.runHead(this.#parts.alarms.changes), () => [])
+    const alarms = on.map((alarm) => shownAlarm(alarm, url))
     const state = { alarms: source === undefined ? alarms : alarms.map(alarmInBatches), ...this.#known }
     return { verdict: verdictOf(state), program, chainId, registry, ...state, ...own && { sourceLag: own.sourceLag() } }
   })
 }
 
-export const makeWatcher = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Watcher, never, Alarms> {
+export const makeWatcher = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Watcher, never, Alarms | Scope.Scope> {
   const { account, join, url } = options
   const { follower } = yield* lastingClient(url, join)
   const reader = new Reader(follower, join, join.payer ?? account)
-  return new Watcher(options, reader, yield* Alarms)
+  const http = Context.get(yield* Layer.build(layerHttp), HttpClient.HttpClient)
+  return new Watcher(options, { reader, http, alarms: yield* Alarms })
 })

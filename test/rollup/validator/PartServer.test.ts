@@ -9,18 +9,28 @@ const test = (name, body) => it(name, async () => Effect.runPromise(await runVir
 
 const hashes = Array.from({ length: 100 }, (_, i) => toHex(i, { size: 32 }))
 
-test("a thousand requests of one caller neither hurry the node nor keep another caller waiting", function*() {
-  let lookups = 0
-  const find = partFinder(() => (lookups++, Effect.succeedSome("0x01")))
-  for (let i = 0; i < 1_000; i++) yield* Effect.forkChild(find("busy", hashes))
-  yield* Effect.sleep("1 second")
-  assert.isAtMost(lookups, 501)
-  assert.lengthOf(yield* find("prover", hashes), 100)
-  assert.isAtMost(yield* Clock.currentTimeMillis, 1_600)
-})
+const prover = { address: "proxy", forwardedFor: "prover" }
+
+const busyCallers = {
+  "at another address": () => ({ address: "busy" }),
+  "behind the same proxy": () => ({ address: "proxy", forwardedFor: "busy" }),
+  "who forges the proxy's header": (i) => ({ address: "busy", forwardedFor: `forged ${i}` })
+}
+
+for (const [where, busy] of Object.entries(busyCallers)) {
+  test(`a thousand requests of a caller ${where} neither hurry the node nor keep another one waiting`, function*() {
+    let lookups = 0
+    const find = partFinder(() => (lookups++, Effect.succeedSome("0x01")))
+    for (let i = 0; i < 1_000; i++) yield* Effect.forkChild(find(busy(i), hashes))
+    yield* Effect.sleep("1 second")
+    assert.isAtMost(lookups, 501)
+    assert.lengthOf(yield* find(prover, hashes), 100)
+    assert.isAtMost(yield* Clock.currentTimeMillis, 1_600)
+  })
+}
 
 test("an answer with large contracts ends early", function*() {
-  assert.lengthOf(yield* partFinder(() => Effect.succeedSome(toHex(1, { size: 24_576 })))("prover", hashes), 3)
+  assert.lengthOf(yield* partFinder(() => Effect.succeedSome(toHex(1, { size: 24_576 })))(prover, hashes), 3)
 })
 
 it("the route takes only up to 100 hashes", async () => {

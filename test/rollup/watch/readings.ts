@@ -38,8 +38,7 @@ export const events = [
   checkpoint(8, 0)
 ]
 
-export const summaryOf = ({ after = 0, balance = 300n * eth, shown = events, ...standing } = {}) =>
-  summarize({
+export const readingOf = ({ after = 0, balance = 300n * eth, shown = events, ...standing } = {}) => ({
     l1: { block: 1, time: start + after, baseFeeWei: 10n },
     events: shown,
     eventsUntil: start + after,
@@ -57,6 +56,8 @@ export const summaryOf = ({ after = 0, balance = 300n * eth, shown = events, ...
       proofDeadline: 24 * hour,
       hasVerifier: true,
       reverts: 0,
+      floor: 0,
+      deployedAt: start - 1_000 * hour,
       successor: null,
       governor: zeroAddress,
       pendingGovernor: zeroAddress,
@@ -69,7 +70,11 @@ export const summaryOf = ({ after = 0, balance = 300n * eth, shown = events, ...
       owed: 0n,
       ...standing
     }
-  }, config)
+  })
+
+export const summaryOf = ({ settledHeight, told, ...changes } = {}) => {
+  return summarize({ ...readingOf(changes), settledHeight }, config, { plannedWait: hour, validators: [], ...told })
+}
 
 export const statusOf = (changes, isStale = false) => {
   const rollup = summaryOf(changes)

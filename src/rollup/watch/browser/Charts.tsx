@@ -1,12 +1,62 @@
 /**
- * Draws how near a revert is, and how many blocks have waited.
+ * Draws the blocks' way to L1, how long and how many have waited, and how near a revert is.
  */
 import type { VNode } from "preact"
 import { spanText } from "../../../domain/SpanText.ts"
-import { count } from "../../../platform/monitor/browser/Format.ts"
+import { count, sentence } from "../../../platform/monitor/browser/Format.ts"
 import { Panel } from "../../../platform/monitor/browser/Parts.tsx"
-import { inWordsOf, windowText } from "../Figures.ts"
-import type { Summary } from "../Status.ts"
+import { inWordsOf, wayOf, windowText } from "../Figures.ts"
+import type { Summary, WaitHistory } from "../Status.ts"
+
+export const Way = (summary: Summary): VNode => (
+  <ol class="way" aria-label="The last block at each step of the way to L1">
+    {wayOf(summary).map(([step, height]) => (
+      <li key={step}>
+        <span class="note">{sentence(step)}</span>
+        <b>{height}</b>
+      </li>
+    ))}
+  </ol>
+)
+
+interface WaitsProps {
+  readonly history: WaitHistory
+  readonly planned: number
+}
+
+/** The chart always reaches the alarm's line, so that a short wait looks short. */
+export const Waits = ({ history: { step, waits }, planned }: WaitsProps): VNode => {
+  const longest = Math.max(0, ...waits.map((wait) => wait ?? 0))
+  const top = 1.1 * Math.max(longest, 2 * planned)
+  const span = spanText(step * waits.length)
+  const text = `The longest wait in the last ${span} was ${spanText(longest)}.`
+  const bars = waits.map((wait, i) => `M${96 - waits.length + i} 1v${-(wait ?? 0) / top}h.75V1z`)
+  const lines = [
+    { name: `Planned: ${spanText(planned)}`, level: "", wait: planned },
+    { name: `Alarm: ${spanText(2 * planned)}`, level: "blocked", wait: 2 * planned }
+  ]
+  return (
+    <figure class="waits">
+      <figcaption>
+        <b>{text}</b> <span class="note">It counts from a block's finality to its settlement.</span>
+      </figcaption>
+      <div>
+        <svg class="backlog" viewBox="0 0 96 1" preserveAspectRatio="none" role="img" aria-label={text}>
+          <path d={bars.join("")} />
+        </svg>
+        {lines.map(({ level, name, wait }) => (
+          <p key={name} class={`note ${level}`} style={{ bottom: `${100 * wait / top}%` }}>
+            <span>{name}</span>
+          </p>
+        ))}
+      </div>
+      <p class="note axis">
+        <span>{spanText(96 * step)} ago</span>
+        <span>now</span>
+      </p>
+    </figure>
+  )
+}
 
 /** The time from the start of the wait to a revert. It keeps its room while nothing waits, so that the page stays still. */
 export const IdleClock = ({ l1: { time }, settling: { deadlines } }: Summary): VNode => {

@@ -7,9 +7,9 @@ import { clockTime } from "../../../platform/monitor/browser/Format.ts"
 import { chainId, Hex } from "../../../platform/monitor/browser/Hex.tsx"
 import { AlarmList, Headline, titleOf } from "../../../platform/monitor/browser/Parts.tsx"
 import type { Verdict } from "../../../platform/monitor/Health.ts"
-import { moneyFigures, progressText, roleFigures, settlingFigures } from "../Figures.ts"
+import { moneyFigures, progressText, roleFigures, settlingFigures, validatorFigures } from "../Figures.ts"
 import { parseStatus, type Status } from "../Status.ts"
-import { Backlog, IdleClock } from "./Charts.tsx"
+import { Backlog, IdleClock, Waits, Way } from "./Charts.tsx"
 import { FigurePanels, Provers } from "./Panels.tsx"
 import { withPlainTexts } from "../../../platform/errors/PlainText.ts"
 
@@ -36,7 +36,8 @@ const verdict = computed((): Verdict =>
     : { level: "blocked", text: `lignum has not answered since ${clockTime(goneSince.value)}` }
 )
 
-const Rollup = ({ alarms, isStale, readAt, rollup }: Status): VNode => {
+const Rollup = (known: Status): VNode => {
+  const { alarms, history, isStale, readAt, rollup, validator } = known
   const alarmList = <AlarmList alarms={alarms} blocking="Urgent" />
   if (rollup === null || readAt === null) return alarmList
   const isOld = isStale || goneSince.value !== null
@@ -47,7 +48,10 @@ const Rollup = ({ alarms, isStale, readAt, rollup }: Status): VNode => {
       </p>
       {alarmList}
       <div class={isOld ? "gone" : ""}>
+        {validator && <FigurePanels figures={validatorFigures(known)} alarms={alarms} />}
+        <Way {...rollup} />
         <FigurePanels figures={settlingFigures(rollup)} alarms={alarms} />
+        {history && <Waits history={history} planned={rollup.progress.plannedWait} />}
         <IdleClock {...rollup} />
         <FigurePanels figures={moneyFigures(rollup)} alarms={alarms} />
         <FigurePanels figures={[...roleFigures(rollup)]} alarms={alarms} />

@@ -1,0 +1,111 @@
+/**
+ * Remembers when the chain's unsettled blocks became final. Times are in milliseconds.
+ *
+ * No node tells that, and a block's timestamp is no substitute: finality may stall for hours, and the first block after
+ * a pause may be backdated. So the validator notes its node's final block at each look, and keeps the notes on disk.
+ * Only for a time without looks does it go by timestamps, to which it adds the chain's present delay of finality.
+ *
+ * Example: the notes say that block 100 was still the last final one at 9:00, and that block 110 was final at 9:10.
+ * Block 104 then counts as final since 9:04.
+ */
+import { Clock, Effect, Number as Num } from "effect"
+import type { SqlClient, SqlError } from "effect/sql"
+import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
+import type { Source, SourceFault } from "../sources/Source.ts"
+
+type Block = Pick<SourceBlock, "hash" | "height" | "timestamp">
+type Step<A> = Effect.fn.Return<A, SourceFault | SqlError.SqlError>
+
+/** A block, and the first and the last time at which it was the node's newest final one. */
+interface Note {
+  readonly height: number
+  readonly hash: string
+  readonly made: number
+  readonly first: number
+  readonly last: number
+}
+
+/** After a longer time without a look, a block may have been final for long before it is first seen. */
+const longestGap = 60_000
+
+const madeAt = ({ timestamp }: Pick<Block, "timestamp">): number => 1_000 * Number(timestamp)
+
+export class FinalTimes {
+  /** From the node's last answer. */
+  heights: { readonly head: number; readonly final: number } | undefined
+  readonly #sql: SqlClient.SqlClient
+  readonly #source: Source
+
+  private constructor(sql: SqlClient.SqlClient, source: Source) {
+    this.#sql = sql
+    this.#source = source
+  }
+
+  static open(sql: SqlClient.SqlClient, source: Source): Effect.Effect<FinalTimes, SqlError.SqlError> {
+    const create = sql`CREATE TABLE IF NOT EXISTS final_time
+      (height INTEGER PRIMARY KEY, hash TEXT NOT NULL, made REAL NOT NULL, first REAL NOT NULL, last REAL NOT NULL)`
+    return Effect.as(create, new FinalTimes(sql, source))
+  }
+
+  /** When a block became final. Undefined unless the node has ever had it. */
+  readonly finalAt = Effect.fnUntraced(function*(
+    this: FinalTimes,
+    height: number
+  ): Effect.fn.Return<number | undefined, SqlError.SqlError> {
+    const sql = this.#sql
+    const [later] = yield* sql<Note>`SELECT * FROM final_time WHERE height >= ${height} ORDER BY height LIMIT 1`
+    const [earlier] = yield* sql<Note>`SELECT * FROM final_time WHERE height < ${height} ORDER BY height DESC LIMIT 1`
+    if (later === undefined || earlier === undefined) return later?.first
+    const part = (height - earlier.height) / (later.height - earlier.height)
+    return Math.round(earlier.last + part * (later.first - earlier.last))
+  })
+
+  /** @param unsettled the height of the first block that L1 has not settled, if the validator knows it */
+  readonly look = Effect.fnUntraced(function*(this: FinalTimes, unsettled: number | undefined): Step<void> {
+    const sql = this.#sql
+    const final = yield* Effect.flatMap(this.#source.finalHeight, (height) => this.#block(height))
+    const head = inSeconds(yield* this.#source.head ?? Effect.succeed(final))
+    this.heights = { head: Math.max(head.height, final.height), final: final.height }
+    if (unsettled === undefined) return
+
+    const newest = yield* this.#newestOnChain(final)
+    const now = yield* Clock.currentTimeMillis
+    if (newest !== undefined && final.height <= newest.height) {
+      return void (yield* sql`UPDATE final_time SET last = ${now} WHERE height = ${newest.height}
+        AND hash = ${final.hash}`)
+    }
+    const lastLook = Math.min(newest?.last ?? 0, now)
+    const delay = Math.max(madeAt(head) - madeAt(final), 0)
+    const estimate = (block: Block): number => Num.clamp(madeAt(block) + delay, { minimum: lastLook, maximum: now })
+    const hasWatched = now - lastLook <= longestGap
+    const next = Math.max(unsettled, (newest?.height ?? -1) + 1)
+    if (!hasWatched && next < final.height) {
+      yield* Effect.ignore(Effect.flatMap(this.#block(next), (block) => this.#note(block, estimate(block))))
+    }
+    yield* this.#note(final, hasWatched ? now : estimate(final), now)
+    yield* sql`DELETE FROM final_time WHERE height < (SELECT max(height) FROM final_time WHERE height < ${unsettled})`
+  })
+
+  #block(height: number): Effect.Effect<Block, SourceFault> {
+    return Effect.map((this.#source.header ?? this.#source.block)(height), inSeconds)
+  }
+
+  #note(block: Block, first: number, last: number = first): Effect.Effect<unknown, SqlError.SqlError> {
+    const note = { height: block.height, hash: block.hash, made: madeAt(block), first, last }
+    return this.#sql`INSERT INTO final_time ${this.#sql.insert(note)}`
+  }
+
+  /** After a rollback or a new genesis, all notes go. A node that is only behind keeps them. */
+  readonly #newestOnChain = Effect.fnUntraced(function*(this: FinalTimes, final: Block): Step<Note | undefined> {
+    const sql = this.#sql
+    const [newest] = yield* sql<Note>`SELECT * FROM final_time ORDER BY height DESC LIMIT 1`
+    if (newest === undefined) return undefined
+    const same = final.height <= newest.height ? final : yield* Effect.catchIf(
+      this.#block(newest.height),
+      ({ code }) => code !== "SourceDown",
+      () => Effect.undefined
+    )
+    const isOnChain = same?.height === newest.height ? same.hash === newest.hash : madeAt(final) <= newest.made
+    return isOnChain ? newest : yield* Effect.as(sql`DELETE FROM final_time`, undefined)
+  })
+}

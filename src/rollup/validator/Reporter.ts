@@ -1,0 +1,83 @@
+/**
+ * Makes a validator's reports (`ValidatorReport.ts`). Anyone may ask for one, so no report reaches the chain's node.
+ */
+import { Clock, Effect, Option, Schedule, Stream } from "effect"
+import { urlsOf } from "../../chains/l1/Providers.ts"
+import { watchingConditions } from "../../domain/conditions/Watching.ts"
+import type { ReportQuestion, ValidatorReport } from "../../domain/source/ValidatorReport.ts"
+import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
+import { activeAlarm, gravestFirst } from "../../platform/monitor/Health.ts"
+import type { Alarms } from "../../platform/telemetry/Alarms.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+import type { FinalTimes } from "./FinalTimes.ts"
+
+export interface ReporterParts {
+  readonly store: BatchStore
+  readonly times: FinalTimes
+  readonly alarms: Alarms["Service"]
+  /** L1's providers, whose keys no alarm may show. */
+  readonly providers: string
+}
+
+const mostAlarms = 16
+
+export class Reporter {
+  readonly #parts: ReporterParts
+
+  constructor(parts: ReporterParts) {
+    this.#parts = parts
+  }
+
+  /** Other parts of the validator raise the alarms for a node or a disk that fails. */
+  followNode(settled: Effect.Effect<number, StoreFault>): Effect.Effect<never> {
+    return settled.pipe(
+      Effect.flatMap((number) => this.#firstAfter(number)),
+      Effect.flatMap((height) => this.#parts.times.look(height)),
+      Effect.ignore,
+      Effect.repeat(Schedule.spaced("10 seconds")),
+      Effect.andThen(Effect.never)
+    )
+  }
+
+  readonly report = ({ checkpointed, settled }: ReportQuestion): Effect.Effect<ValidatorReport, StoreFault> =>
+    Effect.gen({ self: this }, function*() {
+      const { store, times } = this.#parts
+      const { newest } = store.standing
+      const height = yield* this.#firstAfter(settled)
+      const finalAt = height === undefined ? undefined : yield* times.finalAt(height)
+      const lastFinalAt = times.heights && (yield* times.finalAt(times.heights.final))
+      const now = yield* Clock.currentTimeMillis
+      const [underCheckpoint] = yield* store.at(checkpointed)
+      return {
+        heights: {
+          head: times.heights?.head ?? null,
+          final: times.heights?.final ?? null,
+          batched: newest.height,
+          checkpointed: underCheckpoint?.height ?? null
+        },
+        newestBatch: newest.header.number,
+        oldest: height === undefined || finalAt === undefined ? null : { height, waited: Math.max(now - finalAt, 0) },
+        quietFor: lastFinalAt === undefined ? 0 : Math.max(now - lastFinalAt, 0),
+        isBlind: height === undefined || times.heights === undefined,
+        alarms: yield* this.#ownAlarms()
+      }
+    })
+
+  /** The height of the first block after a batch. A restart of the ledger may count the heights anew. */
+  #firstAfter(number: number): Effect.Effect<number | undefined, StoreFault> {
+    return Effect.map(this.#parts.store.at(number, number + 1), (found) => {
+      const [batch, next] = [number, number + 1].map((each) => found.find(({ header }) => header.number === each))
+      return next?.from ?? (batch && batch.height + 1)
+    })
+  }
+
+  #ownAlarms(): Effect.Effect<ValidatorReport["alarms"]> {
+    const { alarms, providers } = this.#parts
+    return Effect.map(Stream.runHead(alarms.changes), (on) => {
+      const own = Option.getOrElse(on, () => []).map(activeAlarm).filter(({ code }) => !(code in watchingConditions))
+      return gravestFirst(own).slice(0, mostAlarms).map(({ code, message }) => {
+        return { code, message: withoutSecrets(message, urlsOf(providers)) }
+      })
+    })
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * Asks the validators, or a sequencer's ledger, about the blocks after L1's tip. L1 knows nothing of a block before its
+ * checkpoint.
+ *
+ * An answer holds until the tip moves. So an alarm does not end because the only party that knew of a block has gone.
+ */
+import { Clock, Effect, Option, Result, Stream } from "effect"
+import type { HttpClient } from "effect/http"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import { BlockNumber } from "../../domain/Amount.ts"
+import { type ReportQuestion, ValidatorReport } from "../../domain/source/ValidatorReport.ts"
+import type { Informant, Told } from "./Progress.ts"
+import { millis, type WatchedState } from "./WatchedState.ts"
+
+export type AskReport<R = never> = (question: ReportQuestion) => Effect.Effect<ValidatorReport, unknown, R>
+
+type Asking<A> = Effect.fn.Return<A, never, HttpClient.HttpClient>
+
+interface Validator {
+  readonly name: string
+  readonly ask: AskReport<HttpClient.HttpClient>
+  /** Succeeds if it runs, but is of a release that makes no reports. */
+  readonly isUp: Effect.Effect<unknown, unknown, HttpClient.HttpClient>
+}
+
+const remote = (url: string): Validator => ({
+  name: new URL(url).host,
+  ask: ({ checkpointed, settled }) => {
+    return RemoteLedger.askJson(url, `progress?settled=${settled}&checkpointed=${checkpointed}`, ValidatorReport)
+  },
+  isUp: Effect.flatMap(RemoteLedger.make(url), ({ genesis }) => genesis)
+})
+
+const agedBy = (report: ValidatorReport, time: number): ValidatorReport => ({
+  ...report,
+  oldest: report.oldest && { ...report.oldest, waited: report.oldest.waited + time }
+})
+
+export class Informants {
+  readonly #validators: ReadonlyArray<Validator>
+  readonly #ledger: string | undefined
+  #tip: string | undefined
+  readonly #reports = new Map<Validator, { readonly report: ValidatorReport; readonly at: number }>()
+  #nextMadeAt: number | undefined
+
+  /** @param own a validator asks only itself */
+  constructor({ ledger, source, validators = [] }: JoinFile, own?: AskReport) {
+    this.#validators = own === undefined
+      ? validators.map(({ url }) => remote(url))
+      : [{ name: "this validator", ask: own, isUp: Effect.void }]
+    this.#ledger = source === undefined ? ledger?.url : undefined
+  }
+
+  readonly ask = Effect.fnUntraced(function*(
+    this: Informants,
+    standing: WatchedState
+  ): Asking<Pick<Told, "ledgerWait" | "validators">> {
+    if (standing.tipHash !== this.#tip) {
+      this.#tip = standing.tipHash
+      this.#reports.clear()
+      this.#nextMadeAt = undefined
+    }
+    const question = { settled: standing.tip, checkpointed: standing.head.number }
+    const asking = (validator: Validator) => this.#askValidator(validator, question)
+    const validators = yield* Effect.forEach(this.#validators, asking, { concurrency: "unbounded" })
+    return { validators, ledgerWait: yield* this.#askLedger(standing) }
+  })
+
+  readonly #askValidator = Effect.fnUntraced(function*(
+    this: Informants,
+    validator: Validator,
+    question: ReportQuestion
+  ): Asking<Informant> {
+    const asking = Effect.catch(validator.ask(question), () => Effect.as(validator.isUp, undefined))
+    const answer = yield* Effect.result(Effect.timeout(asking, "5 seconds"))
+    const now = yield* Clock.currentTimeMillis
+    const report = Result.getOrUndefined(answer)
+    const kept = this.#reports.get(validator)
+    const earlier = kept && agedBy(kept.report, now - kept.at)
+    const isSilent = Result.isFailure(answer)
+    if (report === undefined) return { name: validator.name, report: earlier, isSilent }
+    // A validator that has lost its folder knows less than it has told.
+    const oldest = report.isBlind ? report.oldest ?? earlier?.oldest ?? null : report.oldest
+    this.#reports.set(validator, { report: { ...report, oldest }, at: now })
+    return { name: validator.name, report: { ...report, oldest }, isSilent }
+  })
+
+  /** A sequencer's block is final when it is made. The ledger's stream stays silent while there is no such block. */
+  readonly #askLedger = Effect.fnUntraced(function*(this: Informants, { tip }: WatchedState): Asking<number | undefined> {
+    if (this.#ledger === undefined) return undefined
+    if (this.#nextMadeAt === undefined) {
+      const { blocks, genesis } = yield* RemoteLedger.make(this.#ledger)
+      const first = Effect.timeoutOption(Stream.runHead(blocks(BlockNumber.make(tip + 1))), "1500 millis")
+      const answer = yield* Effect.option(Effect.andThen(Effect.timeout(genesis, "5 seconds"), first))
+      if (Option.isNone(answer)) return undefined
+      const next = Option.flatten(answer.value)
+      if (Option.isNone(next)) return 0
+      this.#nextMadeAt = millis(next.value.timestamp)
+    }
+    return Math.max((yield* Clock.currentTimeMillis) - this.#nextMadeAt, 1)
+  })
+}

@@ -1,0 +1,147 @@
+/**
+ * Decides whether the oldest unsettled block is overdue, and gathers what L1 and the validators show of the cause.
+ * Pure.
+ *
+ * A validator's words are only quoted. Each cure is written here, so that no stranger can tell a team what to do.
+ */
+import type { RollupConfig } from "../../chains/JoinFile.ts"
+import { gwei } from "../../domain/AmountText.ts"
+import { type Condition, cureOf, explainCondition } from "../../domain/Condition.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { isOverdue } from "../../domain/source/PlannedWait.ts"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import type { Informant } from "./Progress.ts"
+import type { Progress, Summary } from "./Status.ts"
+import type { Reading } from "./Summary.ts"
+
+export interface Evidence {
+  readonly reading: Reading
+  readonly summary: Summary
+  readonly config: RollupConfig
+  readonly validators: ReadonlyArray<Informant>
+  /** The other conditions of the summary. */
+  readonly found: ReadonlyArray<Condition>
+}
+
+interface Cause {
+  readonly text: string
+  readonly cure: string
+}
+
+type Oldest = NonNullable<Progress["oldest"]>
+
+const mostCauses = 4
+
+const unprovable = "\"A batch that cannot be proven\" in docs/rollup/recovery.md"
+
+/** The alarms of a validator that can stop a batch after its checkpoint. */
+const hurtProvers = new Set([
+  "CheckpointDiffers",
+  "ClientUnsafe",
+  "SourceForked",
+  "SourcePruned",
+  "SourceUnfit",
+  "TotalsTooLow",
+  "WitnessMissing"
+])
+
+/** These stop no checkpoint. */
+const sparePosters = new Set(["ClientUnsafe", "SourceIdle", "SourceUnfit", "WitnessMissing"])
+
+const namesOf = (some: ReadonlyArray<{ readonly name: string }>): string => some.map(({ name }) => name).join(" and ")
+
+function* validatorCauses(validators: ReadonlyArray<Informant>, { stage }: Oldest): Generator<Cause> {
+  const matters = (code: string): boolean => stage === "checkpointed" ? hurtProvers.has(code) : !sparePosters.has(code)
+  const alarms = validators.filter(({ isSilent }) => !isSilent).flatMap(({ name, report }) => {
+    return (report?.alarms ?? []).map(({ code, message }) => ({ name, code: excerpt(code), message: excerpt(message) }))
+  })
+  for (const [code, same] of Map.groupBy(alarms.filter((each) => matters(each.code)), (each) => each.code)) {
+    const names = namesOf(same.filter(({ name }, i) => name !== same[i - 1]?.name))
+    yield {
+      text: `${code} at ${names}: ${same[0]!.message}`,
+      cure: `The operator of ${names} must end ${code}, as that validator's page says.`
+    }
+  }
+  const silent = validators.filter(({ isSilent }) => isSilent)
+  // Provers need only one server.
+  if (silent.length === 0 || (stage === "checkpointed" && silent.length < validators.length)) return
+  yield {
+    text: `no answer comes from ${namesOf(silent)}`,
+    cure: `The operator of ${namesOf(silent)} must make that validator answer at the URL in join.json.`
+  }
+}
+
+const stopsBlocks = (condition: Condition, { stage }: Oldest): boolean => {
+  if (condition._tag === "PayerRunningOut") return condition.left === null
+  return stage === "checkpointed" && (condition._tag === "FundRunningOut" || condition._tag === "FeesUnpaid")
+}
+
+function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest): Generator<Cause> {
+  const { events, l1: { baseFeeWei }, standing } = reading
+  for (const condition of found.filter((each) => stopsBlocks(each, oldest))) {
+    yield { text: explainCondition(condition), cure: `The team must pay. ${cureOf(condition)}` }
+  }
+  const { refundMaxBaseFee } = rulesOf(config.parameters)
+  if (refundMaxBaseFee > 0n && baseFeeWei > refundMaxBaseFee) {
+    yield {
+      text: `L1's base fee of ${gwei(baseFeeWei)} is above the ${gwei(refundMaxBaseFee)} that the fund refunds`,
+      cure: "The team can wait for cheaper gas, or settle with a prover of its own."
+    }
+  }
+  if (standing.reverts > 0 && standing.floor === standing.tip) {
+    yield {
+      text: "L1 has already reverted a checkpoint of it, which no prover had proven",
+      cure: `If the provers fail at it, the team must follow ${unprovable}.`
+    }
+  }
+  if (oldest.stage !== "checkpointed") return
+  const last = events.findLast(({ _tag }) => _tag === "StateUpdated" || _tag === "SuccessorInstalled")
+  if (last?._tag === "SuccessorInstalled") {
+    yield { text: "no prover has settled since the upgrade", cure: "The team must give the provers the new keys." }
+  }
+  if (summary.registeredProvers === 0 && summary.provers.length === 0) {
+    yield {
+      text: "no prover is registered, or has worked lately",
+      cure: "The team must find a prover, or start one with `lignum init` and `lignum node`."
+    }
+  }
+}
+
+/** Whom to ask if the causes above are not the whole story. */
+const nextSteps = {
+  unbatched: "The validators' operators should look at their pages, and at their nodes of the chain.",
+  batched: "The team should check that `lignum post` or the sequencer runs, and read its alarms.",
+  checkpointed: "The team should ask the provers what `lignum status` says, or start a prover. " +
+    `If they fail at this block, it must follow ${unprovable}.`
+}
+
+export const placeText = ({ batch, stage }: Oldest): string => {
+  if (stage === "unbatched") return "is in no batch yet"
+  const waits = stage === "batched" ? "waits for a checkpoint" : "has a checkpoint, and waits for the provers"
+  return batch === null ? waits : `is in batch ${batch}, which ${waits}`
+}
+
+const causesOf = (evidence: Evidence, oldest: Oldest): ReadonlyArray<Cause> => {
+  const off = evidence.found.find(({ _tag }) => _tag === "VerifiersOff")
+  return [
+    ...off === undefined ? [] : [{ text: explainCondition(off), cure: cureOf(off) }],
+    ...validatorCauses(evidence.validators, oldest),
+    ...l1Causes(evidence, oldest)
+  ].slice(0, mostCauses)
+}
+
+export const findOverdue = (evidence: Evidence, wasOverdue: boolean = false): ReadonlyArray<Condition> => {
+  const { oldest, plannedWait: planned, wait } = evidence.summary.progress
+  if (oldest === null || wait === null || !isOverdue(wait, planned, wasOverdue)) return []
+  const causes = causesOf(evidence, oldest)
+  const cures = causes.map(({ cure }) => cure)
+  return [{
+    _tag: "SettlementOverdue",
+    block: oldest.block === null ? "the oldest unsettled block" : `block ${oldest.block}`,
+    wait,
+    planned,
+    place: placeText(oldest),
+    causes: causes.map(({ text }) => text),
+    cures: causes.length === 0 ? [nextSteps[oldest.stage]] : [...cures, `If that does not help: ${nextSteps[oldest.stage]}`]
+  }]
+}

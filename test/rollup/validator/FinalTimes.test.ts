@@ -1,0 +1,85 @@
+import { assert, it } from "@effect/vitest"
+import { Clock, Effect } from "effect"
+import { SqlClient } from "effect/sql"
+import { TestClock } from "effect/testing"
+import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
+import { FinalTimes } from "../../../src/rollup/validator/FinalTimes.ts"
+
+const minute = 60_000
+
+/** A node whose blocks have the minutes in `made`. All but the last `unfinal` ones are final. */
+class Node {
+  made = [0]
+  unfinal = 0
+  fork = ""
+  finalHeight = Effect.sync(() => this.made.length - 1 - this.unfinal)
+  head = Effect.suspend(() => this.block(this.made.length - 1))
+  block = (height) => Effect.succeed({ height, hash: this.fork + height, timestamp: BigInt(60 * this.made[height]) })
+}
+
+const test = (name, body) =>
+  it.effect(name, () =>
+    Effect.gen(function*() {
+      const sql = yield* SqlClient.SqlClient
+      const node = new Node()
+      /** Each look is that of a new process. */
+      const open = FinalTimes.open(sql, node)
+      const look = Effect.flatMap(open, (times) => times.look(1))
+      const pass = Effect.fnUntraced(function*(minutes, { looks = true, grows = true } = {}) {
+        for (let i = 0; i < minutes; i++) {
+          yield* TestClock.adjust(minute)
+          if (grows) node.made.push((yield* Clock.currentTimeMillis) / minute)
+          if (looks) yield* look
+        }
+      })
+      const finalAt = (height) => Effect.map(Effect.flatMap(open, (times) => times.finalAt(height)), (at) => at && at / minute)
+      yield* Effect.gen(() => body({ node, look, pass, finalAt }))
+    }).pipe(Effect.provide(layerSqlite(":memory:"))))
+
+test("a block counts from the end of a stall of finality", function*({ finalAt, node, pass }) {
+  yield* pass(2)
+  for (let i = 0; i < 180; i++) {
+    node.unfinal++
+    yield* pass(1)
+  }
+  assert.isUndefined(yield* finalAt(3))
+  node.unfinal = 0
+  yield* pass(1)
+  assert.strictEqual(yield* finalAt(2), 2)
+  assert.closeTo(yield* finalAt(3), 182.5, 0.5)
+})
+
+test("a backdated block after a pause counts from its arrival, also if the validator was just down", function*(its) {
+  const { finalAt, look, node, pass } = its
+  yield* pass(2)
+  yield* pass(300, { grows: false })
+  yield* pass(3, { grows: false, looks: false })
+  node.made.push(2)
+  yield* look
+  assert.strictEqual(yield* finalAt(3), 302)
+})
+
+test("the time without a validator counts, less the chain's delay of finality", function*({ finalAt, node, pass }) {
+  yield* pass(20, { looks: false })
+  node.unfinal = 15
+  yield* pass(600, { looks: false })
+  yield* pass(1)
+  assert.deepStrictEqual([yield* finalAt(1), yield* finalAt(300), yield* finalAt(606)], [16, 315, 621])
+})
+
+test("a node that syncs again does not make old blocks new", function*({ finalAt, node, pass }) {
+  yield* pass(60)
+  const { made } = node
+  for (const length of [5, 30, 61]) {
+    node.made = made.slice(0, length)
+    yield* pass(1, { grows: false })
+    assert.strictEqual(yield* finalAt(10), 10)
+  }
+})
+
+test("the blocks after a rollback do not inherit the times of the dropped ones", function*({ finalAt, node, pass }) {
+  yield* pass(60)
+  Object.assign(node, { made: node.made.slice(0, 10), fork: "new " })
+  yield* pass(3)
+  assert.deepStrictEqual([yield* finalAt(1), yield* finalAt(12), yield* finalAt(13)], [1, 63, undefined])
+})
