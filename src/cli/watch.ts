@@ -7,7 +7,6 @@ import logUpdate from "log-update"
 import { JoinFile, readJoinFile } from "../chains/JoinFile.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { l1Flag } from "./urlFlags.ts"
-import { PositiveDuration } from "../domain/FiniteDuration.ts"
 import { Address } from "../domain/Hash.ts"
 import { listenHttp } from "../platform/net/HttpListener.ts"
 import { streamLimits } from "../platform/net/JsonAnswers.ts"
@@ -31,10 +30,6 @@ const flags = {
   l1: l1Flag,
   account: typedFlag("account", Address).pipe(
     Flag.withDescription("The paying account; by default that of join.json, or found on L1"),
-    Flag.optional
-  ),
-  settleWithin: typedFlag("settle-within", PositiveDuration).pipe(
-    Flag.withDescription("The planned wait; by default that of a rollup.json beside join.json, or what the sizes give"),
     Flag.optional
   ),
   port: portFlag.pipe(Flag.withDescription("Serve the page, metrics and probes on this port; 0 picks a free one"), Flag.optional),
@@ -89,7 +84,7 @@ export const watch = Command.make(
     if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.` })
     const host = Option.getOrElse(given.host, () => "127.0.0.1")
     const readTerms = yield* termsReader(termsBeside(given.join), join)
-    const settleWithin = Option.getOrUndefined(given.settleWithin) ?? (yield* settleWithinBeside(given.join))
+    const settleWithin = yield* settleWithinBeside(given.join)
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
       const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms))

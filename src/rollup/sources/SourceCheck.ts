@@ -133,10 +133,10 @@ const examineEvm = Effect.fnUntraced(function*(
   const witnessOf = (height: number) => client.result === "fault" ? Effect.succeed(unchecked("that could halt the node")) : checkWitness(source, height)
   const old = Math.min(Math.max(final.height - oldAfter, 1), expected.firstUnproven ?? Infinity, final.height - 1)
   const rules = final.height < 1 ? Effect.succeed(unchecked("only the genesis is final")) : checkRules(call, source, final)
+  const chain = [yield* examine("chain id", checkChainId(call, final, expected)), client, yield* examine("rules", rules)]
+  if (source.witness === undefined) return chain
   return [
-    yield* examine("chain id", checkChainId(call, final, expected)),
-    client,
-    yield* examine("rules", rules),
+    ...chain,
     yield* examine("witnesses", witnessOf(final.height), gethFlags),
     yield* examine("old witnesses", witnessOf(old), gethFlags),
     yield* examine("missing parts of witnesses", checkParts(call, final), gethFlags)

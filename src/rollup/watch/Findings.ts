@@ -92,7 +92,8 @@ const headlinesOf = ({ l1: { time }, progress, settling: { deadlines } }: Summar
 
 /** Names the gravest alarm. Never says that all is well without a fresh reading. */
 export const verdictOf = ({ alarms, isStale, rollup }: Pick<Status, "alarms" | "isStale" | "rollup">): Verdict => {
-  const [gravest] = gravestFirst(alarms)
+  // Both follow a long wait, and say more than its alarm.
+  const gravest = alarms.find(({ code }) => code === "RevertNear" || code === "VerifiersOff") ?? gravestFirst(alarms)[0]
   const level = gravest !== undefined && isBlocking(gravest) ? "blocked" : "warning"
   if (isStale) return { level, text: "L1 cannot be read" }
   if (gravest === undefined) {

@@ -3,6 +3,7 @@ import { TestClock } from "effect/testing"
 import { once } from "node:events"
 import { createServer } from "node:http"
 import { describe, expect, it, onTestFinished } from "vitest"
+import { layerHttp } from "../../../src/chains/ledger/RemoteLedger.ts"
 import { watchLines } from "../../../src/cli/watchLines.ts"
 import { inBatches } from "../../../src/domain/BatchWords.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
@@ -77,6 +78,14 @@ describe("a block's place", () => {
     expect(locate(12_100, (n) => 8 * n).settledIn / (398 * minute)).toBeCloseTo(1, 1)
   })
 
+  it("repeats no estimate that has passed", () => {
+    const ask = (from) => Effect.succeed(batches.slice(from, from + 64))
+    const summary = summaryAt(402, (n) => 4 * n + 5)
+    const after = (progress) => Effect.runSync(locateBlock(12_160, join, { ...summary, progress }, ask))
+    expect(after({ quietFor: 15 * minute })).toMatchObject({ checkpointIn: -13 * minute, settledIn: -8 * minute })
+    expect(after({ wait: 1_500 * minute, plannedWait: 60 * minute }).settledIn).toBeNull()
+  })
+
   it("claims no time without updates, and no batch that the validator lacks", () => {
     expect(locate(12_160, () => Infinity)).toMatchObject({ checkpointIn: 2 * minute, settledIn: null })
     expect(locate(500, undefined, 200)).toMatchObject({ stage: "settled", batch: null })
@@ -84,11 +93,9 @@ describe("a block's place", () => {
 })
 
 it("with a source, only the chain and L1 have blocks", () => {
-  const status = statusOf({})
-  status.rollup.settling.settledHeight = 217
-  const text = watchLines(status, Infinity).join("\n")
+  const text = watchLines(statusOf({ settledHeight: 217 }), Infinity).join("\n")
   expect(text).toContain("settled up to batch 4, which ends with the chain's block 217")
-  expect(text.match(/block/g)).toHaveLength(1)
+  expect(text.match(/\S+ block/g)).toEqual(["chain's block", "Last block", "final block"])
   expect(inBatches("Blocks wait 3 L1 blocks: `block:6`")).toBe("Batches wait 3 L1 blocks: `block:6`")
 })
 
@@ -112,7 +119,8 @@ it("only a validator that says so is behind", async () => {
   await once(server.listen(0, "127.0.0.1"), "listening")
   onTestFinished(() => void server.close())
   const validator = `127.0.0.1:${server.address().port}`
-  const found = await Effect.runPromise(findLaggards(["late", "well", "older"].map((name) => `http://${validator}/${name}`)))
+  const urls = ["late", "well", "older"].map((name) => `http://${validator}/${name}`)
+  const found = await Effect.runPromise(Effect.provide(findLaggards(urls), layerHttp))
   expect(found).toEqual([{ _tag: "ValidatorBehind", validator, lag: 5 }])
 })
 

@@ -41,7 +41,11 @@ describe("the wait", () => {
   })
 
   it("outlasts a revert, even if no validator answers", () => {
-    const again = { _tag: "CheckpointRegistered", at: { timestamp: BigInt((start + 23 * hour) / 1_000) }, checkpoint: { ...events.at(-1).checkpoint, id: "again" } }
+    const again = {
+      _tag: "CheckpointRegistered",
+      at: { timestamp: BigInt((start + 23 * hour) / 1_000) },
+      checkpoint: { ...events.at(-1).checkpoint, id: "again" }
+    }
     const reverted = { after: 23 * hour, shown: [...events, again], headId: "again", idleSince: start + 23 * hour, reverts: 1, floor: 4 }
     expect(look([], reverted)).toMatchObject({ wait: 23 * hour, isWaitExact: false, alarm: expect.stringMatching(/already reverted/) })
   })
@@ -77,7 +81,12 @@ describe("the alarm", () => {
   const silent = { name: "b", isSilent: true }
 
   it.each([
-    ["no prover", [validator("a", 3)], {}, /^block 105 has been final for 3 h, and should settle within 1 h: it is in batch 5, which has a checkpoint.*ask the provers/],
+    [
+      "no prover",
+      [validator("a", 3)],
+      {},
+      /^block 105 has been final for 3 h, and should settle within 1 h: it is in batch 5, which has a checkpoint.*ask the provers/
+    ],
     ["no poster", [validator("a", 3)], idle, /batch 5, which waits for a checkpoint\. The team should check that `lignum post`/],
     ["no batch", [validator("a", 3, { newestBatch: 4, ...alarms("SourcePruned") })], idle, /in no batch yet; SourcePruned at a: its .*operator of a/],
     ["no witness", [validator("a", 3, alarms("WitnessMissing")), validator("b", 3, alarms("WitnessMissing"))], {}, /WitnessMissing at a and b: /],

@@ -86,10 +86,10 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
     const [, , , raceEnd] = await rollup.chain.readContract({ ...rollup.update, functionName: "turn" })
     expect(deadlines.turnsAt).toBe(1_000 * Number(raceEnd))
     await pass(3)
-    expect(await codes()).toEqual(["CheckpointsStalled", "TurnsNear"])
+    expect(await codes()).toEqual(["CheckpointsStalled", "SettlementOverdue", "TurnsNear"])
     await pass(12)
     await rollup.checkpoint(4)
-    expect(await codes()).toEqual(["RevertNear", "TurnsNear"])
+    expect(await codes()).toEqual(["RevertNear", "SettlementOverdue", "TurnsNear"])
     expect((await look()).rollup.settling).toMatchObject({ phase: "turn", isLagExact: true, deadlines })
     await expect(rollup.chain.simulateContract({ ...rollup.update, functionName: "announceRevert" }))
       .rejects.toThrow(`${deadlines.deadlineAt / 1_000}`)
@@ -98,7 +98,7 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
   it.for(prunedAnswers)("warns behind a provider that answers for old logs with %s", async (answer) => {
     const { url } = await run(startPrunedProvider(rollup.l1, answer, (await look()).rollup.l1.block + 1))
     const pruned = await watcherOf(url)
-    expect(await codes(pruned)).toEqual(["RevertNear", "TurnsNear"])
+    expect(await codes(pruned)).toEqual(["RevertNear", "SettlementOverdue", "TurnsNear"])
     expect((await look(pruned)).rollup).toMatchObject({ window: null, account: null, settling: { isLagExact: false } })
   })
 
@@ -115,6 +115,7 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
     const metrics = await validator.text("/metrics")
     expect(metrics).toContain("lignum_condition{code=\"RevertNear\",severity=\"blocking\"} 1")
     expect(metrics).toMatch(/^lignum_rollup_until_revert_seconds 3\d{4}$/m)
+    expect(metrics).toMatch(/^lignum_rollup_wait_seconds 54\d{3}$/m)
     if (hasPromtool) expect(promtool(["check", "metrics"], metrics)).toBe("")
 
     await run(validator.alarms.observe("test", { _tag: "L1Unavailable", reason: "https://me:secret@l1.example/v2/secret: refused" }, { after: 0 }))
@@ -153,7 +154,7 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
     expect(ended).toMatchObject({ code: 2, stdout: "", stderr: expect.stringMatching(reason) })
   })
 
-  it("ends its alarms with an update, and with a revert", async () => {
+  it("ends its alarms with an update, and all but that of the wait with a revert", async () => {
     await rollup.settle([rollup.provers[0]])
     expect(await codes()).toEqual([])
     await rollup.checkpoint(2)
@@ -163,13 +164,14 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
     expect((await look()).verdict).toEqual({ level: "blocked", text: "a revert is possible now" })
     await rollup.revert()
     await rollup.checkpoint(3)
-    const { alarms, rollup: { settling } } = await look()
-    expect([alarms, settling.reverts, settling.lag < 3_600_000]).toEqual([[], 1, true])
+    const { alarms, rollup: { progress, settling } } = await look()
+    expect([settling.reverts, settling.lag < 3_600_000, progress.wait > 20 * 3_600_000]).toEqual([1, true, true])
+    expect(alarms).toMatchObject([{ code: "SettlementOverdue", message: expect.stringContaining("already reverted") }])
   })
 
   it("reports the validators' decisions", async () => {
     await rollup.decide("nameSuccessor", "successorDigest", [rollup.join.vault])
     await rollup.decide("switchOff", "switchOffDigest", [rollup.join.stateUpdate, 1])
-    expect(await codes()).toEqual(["SuccessorPending", "VerifiersOff"])
+    expect(await codes()).toEqual(["SettlementOverdue", "SuccessorPending", "VerifiersOff"])
   })
 })

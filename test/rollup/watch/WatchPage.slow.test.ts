@@ -3,6 +3,7 @@
 import { Effect, Exit, Scope } from "effect"
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest"
 import { listenHttp } from "../../../src/platform/net/HttpListener.ts"
+import { withWait } from "../../../src/rollup/watch/WaitHistory.ts"
 import { watchRoutes } from "../../../src/rollup/watch/WatchRoutes.ts"
 import { startChromium } from "../../support/Chromium.ts"
 import { complaintsOf, violationsOn } from "../../prover/api/page/Complaints.ts"
@@ -25,11 +26,19 @@ const open = async (status, options = {}) => {
 }
 
 it.for([[1_280, "light"], [340, "dark"]])("is accessible and fits, %i px wide and %s", async ([width, colorScheme]) => {
-  const alarmed = () => statusOf({ after: 20 * hour, balance: 1n })
+  const history = withWait(withWait(undefined, 0, hour), hour, 3 * hour)
+  const validator = { publicKey: `0x${"ab".repeat(48)}`, isSeated: true, newestBatch: 9, lastSigned: 8 }
+  const heights = { head: 21_000_130, final: 21_000_120, batched: 21_000_110, checkpointed: 21_000_108 }
+  const told = { validators: [{ name: "a", report: { heights, newestBatch: 9, oldest: null, alarms: [] } }] }
+  const changes = { after: 20 * hour, balance: 1n, settledHeight: 21_000_104, told }
+  const alarmed = () => ({ ...statusOf(changes), history, validator })
   const { complaints, page, says } = await open(alarmed, { viewport: { width, height: 900 }, colorScheme })
   await says("A revert is possible in 4 h 30 min")
   expect(await page.locator(".alarms b").allInnerTexts()).toEqual(["Urgent", "Warning", "Warning"])
   expect(await page.getByRole("row").nth(1).innerText()).toMatch(/0x1111.*75 %.*25 h ago/s)
+  expect(await page.locator(".way").innerText()).toMatch(/Head\s+21,000,130\s+Final.*Settled\s+21,000,104/s)
+  expect(await page.locator(".waits").innerText()).toMatch(/was 3 h.*Planned: 1 h\s+Alarm: 2 h/s)
+  expect(await page.locator(".figures").first().innerText()).toMatch(/0xabab.*Last signature\s+Batch 8/s)
   await page.getByRole("row").getByRole("button").first().click()
   const edges = await page.locator("main *").evaluateAll((all) => all.map((each) => each.getBoundingClientRect().right))
   expect(Math.max(...edges)).toBeLessThanOrEqual(width)

@@ -39,38 +39,38 @@ export const events = [
 ]
 
 export const readingOf = ({ after = 0, balance = 300n * eth, shown = events, ...standing } = {}) => ({
-    l1: { block: 1, time: start + after, baseFeeWei: 10n },
-    events: shown,
-    eventsUntil: start + after,
-    account: { address: payer, balance },
-    samples: [{ gasUsed: 0n, effectiveGasPrice: 0n }],
-    standing: {
-      headId: 8,
-      head: { number: 8, registeredAt: start + after },
-      tip: 4,
-      idleSince: start,
-      revertDueAt: 0,
-      turn: { isOn: false, holder: null, endsAt: 0 },
-      idleFallback: 5 * hour,
-      turnLength: hour / 2,
-      proofDeadline: 24 * hour,
-      hasVerifier: true,
-      reverts: 0,
-      floor: 0,
-      deployedAt: start - 1_000 * hour,
-      successor: null,
-      governor: zeroAddress,
-      pendingGovernor: zeroAddress,
-      validatorCount: 4,
-      proverCount: 1,
-      provers: [alice],
-      multiplier: 1_250_000n,
-      reserve: eth,
-      fund: 2n * eth,
-      owed: 0n,
-      ...standing
-    }
-  })
+  l1: { block: 1, time: start + after, baseFeeWei: 10n },
+  events: shown,
+  eventsUntil: start + after,
+  account: { address: payer, balance },
+  samples: [{ gasUsed: 0n, effectiveGasPrice: 0n }],
+  standing: {
+    headId: 8,
+    head: { number: 8, registeredAt: start + after },
+    tip: 4,
+    idleSince: start,
+    revertDueAt: 0,
+    turn: { isOn: false, holder: null, endsAt: 0 },
+    idleFallback: 5 * hour,
+    turnLength: hour / 2,
+    proofDeadline: 24 * hour,
+    hasVerifier: true,
+    reverts: 0,
+    floor: 0,
+    deployedAt: start - 1_000 * hour,
+    successor: null,
+    governor: zeroAddress,
+    pendingGovernor: zeroAddress,
+    validatorCount: 4,
+    proverCount: 1,
+    provers: [alice],
+    multiplier: 1_250_000n,
+    reserve: eth,
+    fund: 2n * eth,
+    owed: 0n,
+    ...standing
+  }
+})
 
 export const summaryOf = ({ settledHeight, told, ...changes } = {}) => {
   return summarize({ ...readingOf(changes), settledHeight }, config, { plannedWait: hour, validators: [], ...told })

@@ -12,7 +12,7 @@ export const Way = (summary: Summary): VNode => (
   <ol class="way" aria-label="The last block at each step of the way to L1">
     {wayOf(summary).map(([step, height]) => (
       <li key={step}>
-        <span class="note">{sentence(step)}</span>
+        <span>{sentence(step)}</span>
         <b>{height}</b>
       </li>
     ))}

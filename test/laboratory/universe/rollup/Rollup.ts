@@ -13,6 +13,7 @@ import { expectRecovery } from "./Recovery.ts"
 import { Signatures } from "./Signatures.ts"
 import { Team } from "./Team.ts"
 import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
+import { watchRollup } from "./Watching.ts"
 import { openWorld, seats, type World } from "./World.ts"
 
 /** A run is shorter than a day. Each poster counts its own payments, from the moment that it has a limit. */
@@ -77,6 +78,7 @@ export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal:
     Effect.forEach(parties, (party) => Effect.delay(party.restart(), 700)),
     ...plan.faults.map((fault) => playFault(world, parties, signatures, fault)),
     ...validators.map(({ operate }) => operate),
+    watchRollup(world, validators),
     Stream.runForEach(world.l1.changes, () => check)
   ], { concurrency: "unbounded" })
   yield* Effect.raceAllFirst([life, journal.violation, expectRecovery(world, { posters, provers, validators }, team)])

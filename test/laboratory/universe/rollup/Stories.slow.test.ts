@@ -50,7 +50,9 @@ test("all clients give a faulty witness until they are updated, and no revert is
 })
 
 test("the chain drops registered blocks that no prover can prove, and goes on after a finalized revert", async () => {
-  assert.match(await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 80, invalid: true }] }), /: revert by[^]*all is well/)
+  const log = await play({ faults: [{ _tag: "Rollback", at: 20, lasts: 80, invalid: true }] })
+  assert.match(log, /watch +block 1 has been final .* waits for the provers; SourceForked at[^]*: revert by[^]*all is well/)
+  assert.notMatch(log.slice(0, log.search(/: update by|update by .*: tip/)), /no block is overdue/)
 })
 
 test("a thief certifies an invented batch, and all go on after a hand-over and a revert", async () => {
