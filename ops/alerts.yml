@@ -506,13 +506,21 @@ groups:
           summary: "A validator's node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness."
           description: "Update it to geth 1.17.2 or newer. Until then, a new validator asks for witnesses only with `--unsafe-witnesses`."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSourceUnfit
+        expr: "lignum_condition{code=\"SourceUnfit\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator's node fails a check of `lignum check source`. Batches go on, but provers may later lack data that only this node can give them."
+          description: "Run `lignum check source` with the validator's `--source`, and do what it says."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
         expr: "lignum_condition{code=\"WitnessMissing\"} == 1"
         labels:
           severity: warning
         annotations:
           summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger."
-          description: "Run `lignum check source`. geth needs `--gcmode archive --state.scheme hash`, and its `debug` methods. Keep more than 1 GB free on the disk of `--data`."
+          description: "Run `lignum check source`, which says what the node lacks. Keep more than 1 GB free on the disk of `--data`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorFailing
         expr: "lignum_condition{code=\"ValidatorFailing\"} == 1"
@@ -561,6 +569,14 @@ groups:
         annotations:
           summary: "Too few validators sign, so `lignum post` registers no checkpoint."
           description: "Tell their operators: `ValidatorFailing` has the reason for each. L1 catches up by itself when they are back."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSettlementOverdue
+        expr: "lignum_condition{code=\"SettlementOverdue\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The oldest unsettled block has been final for over twice the planned wait. The message says where that block is, and what the validators and L1 show of the cause."
+          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBacklogGrowing
         expr: "lignum_condition{code=\"BacklogGrowing\"} == 1"
