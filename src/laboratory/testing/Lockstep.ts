@@ -37,7 +37,8 @@ const inOneTask = (outer: Scheduler.Scheduler): Scheduler.Scheduler => {
 /** All of the simulation's randomness is drawn from the seed. */
 export const makeLockstep = Effect.fnUntraced(function*(seed: string): Effect.fn.Return<Lockstep> {
   const random = yield* Random.withSeed(Effect.service(Random.Random), seed)
-  const own = Context.make(Scheduler.Scheduler, inOneTask(yield* Scheduler.Scheduler)).pipe(Context.add(Random.Random, random))
+  const scheduler = inOneTask(yield* Scheduler.Scheduler)
+  const own = Context.add(Context.make(Scheduler.Scheduler, scheduler), Random.Random, random)
   const rest = Effect.yieldNowWith(lastOfAll)
   return (effect) => Effect.provideContext(Effect.tap(effect, rest), own)
 })

@@ -29,7 +29,7 @@ import type { OperatorSettings } from "../OperatorSettings.ts"
 import { makeOperator, type Operator, type OperatorOptions } from "../Simulation.ts"
 import type { Lockstep } from "./Lockstep.ts"
 import { provingWith } from "./OwnProofs.ts"
-import { durationOf, testSystem, type TestWorld } from "./TestWorld.ts"
+import { durationOf, maxBlocksIn, testSystem, type TestWorld } from "./TestWorld.ts"
 
 type Service = Prover["Service"]
 
@@ -90,10 +90,12 @@ const proofsOf = Effect.fnUntraced(function*<E>(
   { proofSystem, provingTime = "10 seconds" }: TestProverOptions<E>,
   workers: number
 ): Effect.fn.Return<Pick<OperatorOptions, "proofs" | "programs" | "provider">, ConfigurationUnusable | E, Scope.Scope> {
-  if (proofSystem !== undefined) return provingWith(Context.get(yield* Layer.build(Layer.fresh(proofSystem)), ProofSystem))
+  if (proofSystem !== undefined) {
+    return provingWith(Context.get(yield* Layer.build(Layer.fresh(proofSystem)), ProofSystem))
+  }
   const time = yield* durationOf("provingTime", provingTime)
   return {
-    proofs: { capacity: workers, blockTime: () => time, maxLeaves: Math.max(terms.settling.maxBlocks, 64), ...mergeTime && { mergeTime } },
+    proofs: { capacity: workers, blockTime: () => time, maxLeaves: maxBlocksIn(terms), ...mergeTime && { mergeTime } },
     // The model's circuits would need terabytes for a chain's batch.
     programs: (model) => ({ ...model, memoryFor: () => 0 })
   }
@@ -135,11 +137,15 @@ export const startProver = Effect.fnUntraced(
     const { changes, start, stop } = yield* makeSwitch(operator, signer)
     yield* start
     const ports = Context.add(Context.merge(operator.ports, operator.roles), Alarms, operator.alarms)
-    const node = yield* NodeService.make({ account, chainId }, { changes }, () => Effect.void).pipe(Effect.provideContext(ports))
+    const node = yield* NodeService.make({ account, chainId }, { changes }, () => Effect.void).pipe(
+      Effect.provideContext(ports)
+    )
     const service = yield* proverService(account, Effect.succeed(Context.add(ports, NodeService, node)), Effect.never)
     yield* service.status
 
-    const asProver = (action: Effect.Effect<void>): Effect.Effect<void> => inStep(Effect.annotateLogs(action, { prover: name }))
+    const asProver = (action: Effect.Effect<void>): Effect.Effect<void> => {
+      return inStep(Effect.annotateLogs(action, { prover: name }))
+    }
     const crash = (role: RoleName): Effect.Effect<void> => {
       if (roleNames.includes(role)) return asProver(operator.crash(role))
       return Effect.die(new RangeError(`a node has no role "${role}": name one of ${roleNames.join(", ")}`))
@@ -147,5 +153,7 @@ export const startProver = Effect.fnUntraced(
     const prover: TestProver = { ...service, start: asProver(start), stop: asProver(stop), crash }
     return prover
   },
-  (effect, { models }, inStep, name) => inStep(Effect.annotateLogs(Effect.provideContext(effect, models), { prover: name }))
+  (effect, { models }, inStep, name) => {
+    return inStep(Effect.annotateLogs(Effect.provideContext(effect, models), { prover: name }))
+  }
 )

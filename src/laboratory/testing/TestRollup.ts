@@ -3,6 +3,7 @@
  */
 import { Clock, Context, Effect, Layer, Record, Ref, Scope } from "effect"
 import type { L1Event } from "../../chains/l1/Events.ts"
+import { sumOf } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import { type CreditKind, creditKinds } from "../../domain/contracts/Rewards.ts"
 import { turnAt } from "../../domain/contracts/Turns.ts"
@@ -90,13 +91,10 @@ const updatesIn = (events: ReadonlyArray<L1Event>): ReadonlyArray<Update> =>
   })
 
 const creditIn = (events: ReadonlyArray<L1Event>, account: Address): Credit => {
-  const credit = Record.fromEntries([...creditKinds, "total" as const].map((kind) => [kind, 0n])) as Record<keyof Credit, bigint>
-  for (const event of events) {
-    if (event._tag !== "Credited" || event.account !== account) continue
-    credit[event.kind] += event.amount
-    credit.total += event.amount
-  }
-  return credit
+  const own = events.filter((event) => event._tag === "Credited").filter((credit) => credit.account === account)
+  const sum = (credits: typeof own): bigint => sumOf(credits.map(({ amount }) => amount))
+  const byKind = Record.fromIterableWith(creditKinds, (kind) => [kind, sum(own.filter((one) => one.kind === kind))])
+  return { ...byKind as Record<CreditKind, bigint>, total: sum(own) }
 }
 
 /** A wrong argument is a mistake in the test. */
@@ -129,8 +127,8 @@ const make = Effect.fnUntraced(function*(
     makeBlocks: Effect.fnUntraced(function*(count, content = {}) {
       const { proverGas = 0n } = content
       const { blockGas } = world.config
-      yield* expecting(Number.isInteger(count) && count >= 0, `cannot make ${count} blocks: give a whole number from 0 on`)
-      yield* expecting(proverGas >= 0n && proverGas <= blockGas, `a block's prover gas must be from 0 to ${blockGas}, the \`blockGas\``)
+      yield* expecting(Number.isInteger(count) && count >= 0, `cannot make ${count} blocks: give a whole number`)
+      yield* expecting(proverGas >= 0n && proverGas <= blockGas, `\`proverGas\` must be from 0 to ${blockGas}`)
       yield* inStep(Effect.replicateEffect(ledger.addBlock(content), count, { discard: true }))
     }),
     setGasPrice: Effect.fnUntraced(function*(wei) {

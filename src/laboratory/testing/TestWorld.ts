@@ -26,9 +26,9 @@ export interface TestRollupOptions {
   /** All randomness is drawn from it, so the same seed gives the same run. Default: "lignum". */
   readonly seed?: string
   /**
-   * The path of a team's `rollup.json`, or some of that file's fields, such as `{ parameters: { turnLength: "1 hour" } }`.
-   * Fields that are left out have the protocol's defaults, with a `blockGas` of 1,000,000, a `blockTime` of 6 seconds,
-   * and a checkpoint and an update for every 4 blocks.
+   * The path of a team's `rollup.json`, or some of that file's fields, like `{ parameters: { turnLength: "1 hour" } }`.
+   * Such a value is completed by the protocol's defaults, a `blockGas` of 1,000,000, a `blockTime` of 6 seconds, and a
+   * checkpoint and an update for every 4 blocks.
    */
   readonly rollup?: string | Partial<typeof RollupTerms.Encoded>
   /**
@@ -58,7 +58,9 @@ const usualFields = {
 } satisfies typeof RollupTerms.Encoded
 
 const readDraft = Effect.fnUntraced(function*(rollup: NonNullable<TestRollupOptions["rollup"]>) {
-  if (typeof rollup !== "string") return yield* draftOf(documentOf("the option `rollup`", complete(rollup, usualFields)), 2)
+  if (typeof rollup !== "string") {
+    return yield* draftOf(documentOf("the option `rollup`", complete(rollup, usualFields)), 2)
+  }
   const document = yield* readDocument(rollup)
   if (valueAt(document.json, "settleWithin") !== undefined && valueAt(document.json, "blockGas") === undefined) {
     const reason = "its sizes follow from the chain's traffic, which a test lacks. " +
@@ -79,15 +81,23 @@ const firstStateOf = Effect.fnUntraced(function*({ document }: Draft) {
 })
 
 /** Decodes an option that is a duration. */
-export const durationOf = (name: string, input: Duration.Input): Effect.Effect<Duration.Duration, ConfigurationUnusable> => {
-  const unusable = () => new ConfigurationUnusable({ path: `the option \`${name}\``, reason: `give a duration, such as "10 seconds"` })
-  return Effect.mapError(Effect.fromOption(Duration.fromInput(input)), unusable)
+export const durationOf = (
+  name: string,
+  input: Duration.Input
+): Effect.Effect<Duration.Duration, ConfigurationUnusable> => {
+  const fault = { path: `the option \`${name}\``, reason: `give a duration, such as "10 seconds"` }
+  return Effect.mapError(Effect.fromOption(Duration.fromInput(input)), () => new ConfigurationUnusable(fault))
+}
+
+/** The most blocks in an update. A team's own system may allow more than Groth16. */
+export const maxBlocksIn = ({ settling }: RollupTerms): number => {
+  return Math.max(settling.maxBlocks, builtInSystems[testSystem].maxBlocks)
 }
 
 /** Builds the models, which run until the scope closes. The ledger makes no block by itself. */
 export const makeWorld = Effect.fnUntraced(function*(seed: string, { mergeTime, rollup = {} }: TestRollupOptions) {
   const draft = yield* readDraft(rollup)
-  const system = { ...builtInSystems[testSystem], maxBlocks: Math.max(draft.terms.settling.maxBlocks, 64) }
+  const system = { ...builtInSystems[testSystem], maxBlocks: maxBlocksIn(draft.terms) }
   const terms = withExpectedRules(draft.terms, system)
   const config = rollupConfigOf(terms, testSystem)
   const { blockTime, checkpointInterval, parameters, price } = config
@@ -98,10 +108,18 @@ export const makeWorld = Effect.fnUntraced(function*(seed: string, { mergeTime, 
     endowment: reserveOf(terms),
     funds: 10n ** 23n,
     ...hasFund(parameters) && { consensus: { advance: advanceOf(terms) } },
-    ledger: { ...yield* firstStateOf(draft), blockTime, checkpointInterval, price, length: 0, demand: () => price.target },
+    ledger: {
+      ...yield* firstStateOf(draft),
+      blockTime,
+      checkpointInterval,
+      price,
+      length: 0,
+      demand: () => price.target
+    },
     chain: { gas: gasOf({ gas }) }
   })
   const models = yield* Layer.build(Layer.merge(simulation, layerNetwork({ seed })))
-  const world: TestWorld = { seed, terms, config, mergeTime: mergeTime === undefined ? undefined : yield* durationOf("mergeTime", mergeTime), models }
+  const merging = mergeTime === undefined ? undefined : yield* durationOf("mergeTime", mergeTime)
+  const world: TestWorld = { seed, terms, config, mergeTime: merging, models }
   return world
 })

@@ -29,7 +29,9 @@ const settledHeights = (views: Stream.Stream<L1View>, heightOf: HeightOf): Strea
     })
   )
 
-const named = <Name extends keyof Views>(name: Name, views: Stream.Stream<Views[Name]>): Stream.Stream<Views> => Stream.map(views, (view) => ({ [name]: view }))
+const named = <Name extends keyof Views>(name: Name, views: Stream.Stream<Views[Name]>): Stream.Stream<Views> => {
+  return Stream.map(views, (view) => ({ [name]: view }))
+}
 
 /** Each role's present view, and then every change. An element has only the view that changed. */
 export const viewChanges: Stream.Stream<Views, never, Roles | NodeService> = Stream.unwrap(Effect.gen(function*() {

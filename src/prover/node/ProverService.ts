@@ -56,7 +56,8 @@ export const proverService = Effect.fnUntraced(function*<E>(
     yield* isUsed.await
     const clients = yield* connect
     yield* Deferred.succeed(connected, clients)
-    yield* Effect.provideContext(superviseLoops({ "follower of the roles": Stream.runForEach(viewChanges, keep) }), clients)
+    const follow = Effect.provideContext(Stream.runForEach(viewChanges, keep), clients)
+    yield* superviseLoops({ "follower of the roles": follow })
   }))
   yield* Effect.addFinalizer(() => isClosed.open)
 

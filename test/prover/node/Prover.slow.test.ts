@@ -47,6 +47,8 @@ it.live("a node whose provider turns out to serve another chain stops by itself,
     const built = yield* Layer.build(Layer.provide(layer, Logger.layer([Logger.make(({ message }) => log.push(String(message)))])))
     const prover = Context.get(built, Prover)
     assert.isNull((yield* prover.status).chain)
+    const answer = Effect.tryPromise(() => fetch(`http://127.0.0.1:${api}/api/v1/openapi.json`))
+    assert.strictEqual((yield* answer).status, 200)
 
     const provider = createServer(async (request, response) => {
       const { id, method } = JSON.parse(Buffer.concat(await Array.fromAsync(request)).toString() || "{}")
@@ -60,5 +62,5 @@ it.live("a node whose provider turns out to serve another chain stops by itself,
     assert.instanceOf(error, ProverFailed)
     assert.match(`${error.code} ${error.message}`, /^\w+ .*chain 5/)
     assert.include(log, `the node stops: ${error.message}`)
-    yield* Effect.flip(Effect.tryPromise(() => fetch(`http://127.0.0.1:${api}/healthz`)))
+    yield* Effect.flip(answer)
   }).pipe(Effect.provide(NodeServices.layer)))
