@@ -12,7 +12,8 @@ import { ProverPrice } from "../domain/Amount.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { toStderr } from "./log.ts"
-import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { SourceRules } from "../domain/source/SourceChain.ts"
+import { ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
 const whole = (name: string, description: string, fallback: number, maximum: number) =>
@@ -28,6 +29,10 @@ const flags = {
   source: Flag.String("source").pipe(
     Flag.withDescription("Rehearse your own chain: URL of its node, or command:PROGRAM"),
     Flag.optional
+  ),
+  finality: Flag.String("finality").pipe(
+    Flag.withDescription("With --source: finalized, safe, latest or a depth (default: by the chain)"),
+    Flag.withDefault(undefined)
   ),
   data: Flag.String("data").pipe(
     Flag.withDescription("Folder to keep data in and to resume from (default: temporary)"),
@@ -172,8 +177,11 @@ const rehearseChain = Effect.fnUntraced(function*(source: string, given: DevnetF
   const { json, l1Port, operators: provers = 2, validators } = given
   const keys = given.keys === defaultDevnet.keys ? undefined : given.keys
   const untilUpdates = Option.getOrUndefined(given.untilUpdates)
+  const finality = given.finality === undefined
+    ? undefined
+    : yield* decodeConfiguration(SourceRules.fields.finality.schema, "--finality")(given.finality)
   const { rehearse } = yield* loadForAll(() => import("./rehearse.ts"))
-  yield* rehearse({ folder, json, keys, l1Port, provers, source, untilUpdates, validators })
+  yield* rehearse({ finality, folder, json, keys, l1Port, provers, source, untilUpdates, validators })
 })
 
 export const devnet = Command.make(
@@ -183,6 +191,10 @@ export const devnet = Command.make(
     const systems = given.proofSystems.length > 0 ? given.proofSystems : defaultDevnet.proofSystems
     if (systems.includes("groth16")) yield* readKeyFolder(given.keys)
     if (Option.isSome(given.source)) return yield* rehearseChain(given.source.value, given)
+    if (given.finality !== undefined) {
+      const reason = "it is for your own chain: add --source, or leave it out"
+      return yield* new ConfigurationUnusable({ path: "--finality", reason })
+    }
     if (!given.json) toStderr("starting a rollup, its L1 and its provers on this machine")
     // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
     const { runDevnet } = yield* loadForAll(() => import("./runDevnet.ts"))

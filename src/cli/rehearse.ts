@@ -3,13 +3,18 @@
  */
 import { Console, Effect, Option, Schema, Stream } from "effect"
 import { join } from "node:path"
+import { rulesForRun } from "../devnet/rehearsal/ChainRules.ts"
 import { readChoices, type RehearsalConfig, urlOf } from "../devnet/rehearsal/Files.ts"
 import { type Rehearsal, startRehearsal } from "../devnet/rehearsal/Rehearsal.ts"
+import { waitOf, waitText } from "../devnet/rehearsal/Waiting.ts"
 import { withDevnetNames } from "../domain/DevnetNames.ts"
 import { shortAmount } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
+import type { DeployedSource, SourceRules } from "../domain/source/SourceChain.ts"
 import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
-import { reviewSource } from "../rollup/deploy/SourceReview.ts"
+import { concernsProofs, reviewSource } from "../rollup/deploy/SourceReview.ts"
+import { openSource } from "../rollup/sources/openSource.ts"
+import type { SourceFinding } from "../rollup/sources/SourceCheck.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
 import { type Status, statusJson, type Summary } from "../rollup/watch/Status.ts"
 import { reportSource } from "./check/source.ts"
@@ -25,12 +30,18 @@ export interface RehearsalFlags extends RehearsalConfig {
 /** With a fault in one of these, no batch would settle. `deploy` warns of the others. */
 const vital: ReadonlyArray<string> = ["final block", "start", "client", "witnesses"]
 
+const finalityText = ({ finality = "finalized", kind }: SourceRules): string => {
+  if (kind !== "evm") return "as its blocks become final"
+  return typeof finality === "number" ? `at a depth of ${finality} blocks` : `up to its "${finality}" block`
+}
+
 const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): ReadonlyArray<string> => {
-  const { l1, post, provers, validators, watch } = rehearsal
+  const { l1, post, provers, source, validators, watch } = rehearsal
   return [
     "",
     ...table([
       ["proofs", keys ?? "STAND-INS, which execute nothing. Name your key folder with --keys"],
+      ["chain", `from block ${source.start.height + 1} on, ${finalityText(source)}`],
       ["L1", l1],
       ...[watch, post, ...validators, ...provers].map((server) => [server.name, urlOf(server)]),
       ["to read", `${rehearsal.folder}, which has each program's files and log`],
@@ -38,7 +49,7 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
       ["to try", `kill $(${shellCommand("cat", join(rehearsal.folder, "prover-1.pid")).slice(1, -1)})`]
     ]),
     "",
-    "waiting for the chain's next final blocks; Ctrl-C stops everything"
+    "Ctrl-C stops everything"
   ]
 }
 
@@ -72,15 +83,51 @@ const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effe
   })
 }
 
+/** A busy chain passes most steps in a moment, so only a wait that lasts so many looks is logged. */
+const lastingLooks = 3
+
+/** Returns a function that logs what the rehearsal waits for, whenever that changes. */
+const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSource) {
+  const source = yield* openSource(rules, node)
+  const newest = source.head === undefined ? source.finalHeight : Effect.map(source.head, ({ height }) => height)
+  const heights = Effect.all({ final: source.finalHeight, newest }).pipe(
+    Effect.timeout("5 seconds"),
+    Effect.orElseSucceed(() => undefined)
+  )
+  let settledHeight = rules.start.height
+  let last = { step: "", looks: 0 }
+  return Effect.fnUntraced(function*(status: Status | undefined) {
+    const { checkpointedBlock = 0, settledBlock = 0, settledHeight: told } = status?.rollup?.settling ?? {}
+    settledHeight = told ?? settledHeight
+    const progress = { chain: yield* heights, settledHeight, checkpointedBatch: checkpointedBlock, settledBatch: settledBlock }
+    const wait = waitOf(progress, rules.finality)
+    last = { step: wait.step, looks: wait.step === last.step ? last.looks + 1 : 1 }
+    if (last.looks === lastingLooks) yield* Effect.logInfo(waitText(wait))
+  })
+})
+
+/** Stand-in proofs need none of this, so the rehearsal goes on. */
+const needsOfRealProofs = (findings: ReadonlyArray<SourceFinding>): string => {
+  const lacks = findings.flatMap((finding) => "cure" in finding ? [finding.subject] : [])
+  const verdict = lacks.length === 0 ? "" : ` These checks fail for your node: ${lacks.join(", ")}.`
+  return "real proofs would need Ethereum's rules, and witnesses from the node's `debug` API. Stand-ins need neither." +
+    `${verdict} \`lignum check source\` says how to set a node up`
+}
+
 const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
   yield* Effect.logInfo("checking the chain")
   const choices = yield* readChoices(given)
   const decode = decodeConfiguration(Schema.Struct({ source: SourceSection }), join(given.folder, "rollup.json"))
-  const findings = yield* reviewSource(yield* decode({ source: choices.rollup["source"] }), given.source, { isNew: true })
+  const { source: stated } = yield* decode({ source: choices.rollup["source"] })
+  const rules = yield* rulesForRun(given, stated)
+  const all = yield* reviewSource({ source: { ...stated, ...rules, witnesses: true } }, given.source, { isNew: true })
+  const readsWitnesses = rules.witnesses ?? stated.witnesses ?? true
+  const findings = all.filter((finding) => readsWitnesses || !concernsProofs(finding))
   if (findings.some(({ result, subject }) => result === "fault" && vital.includes(subject))) {
     yield* reportSource(findings, given.json)
   }
-  return yield* startRehearsal(given, choices)
+  if (!readsWitnesses && all.some(concernsProofs)) yield* Effect.logInfo(needsOfRealProofs(all.filter(concernsProofs)))
+  return yield* startRehearsal(given, choices, rules)
 })
 
 const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.Effect<void>) {
@@ -89,10 +136,11 @@ const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.E
   if (rehearsal === undefined) return
   welcomeLines(given, rehearsal).forEach(toStderr)
   const look = makeLook(rehearsal)
+  const logWait = yield* makeWaitLog(given.source, rehearsal.source)
   // Only `watch` counts the updates, so a script would wait for ever without it.
   const needed = untilUpdates === Infinity ? undefined : rehearsal.watch.name
   yield* Effect.raceAllFirst([
-    Effect.repeat(Effect.delay(look, "1 second"), { until: (status) => updatesIn(status) >= untilUpdates }),
+    Effect.repeat(Effect.delay(Effect.tap(look, logWait), "1 second"), { until: (status) => updatesIn(status) >= untilUpdates }),
     Stream.runForEach(rehearsal.ends, (ended) => {
       return ended.error === undefined && ended.program !== needed ? Effect.logWarning(ended.message) : ended
     }),

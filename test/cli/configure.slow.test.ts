@@ -120,11 +120,13 @@ it.live.skipIf(!hasScript)("in a terminal, it writes nothing after a warning unl
     expect(readdirSync(folder)).toContain("rollup.json")
   }))
 
-it.live("a rehearsal refuses a chain without witnesses and a flag of the demo, and leaves no file", () =>
+it.live("a rehearsal refuses real proofs without witnesses, and wrong flags, and leaves no file", () =>
   Effect.gen(function*() {
     const { chain, folder } = yield* team
     const rehearse = `devnet --source ${chain} --data ${folder}/rehearsal`
-    expect((yield* run(rehearse)).stdout).toContain("✗ witnesses")
+    expect((yield* run(`${rehearse} --keys ${folder}/keys`)).stdout).toContain("✗ witnesses")
+    expect((yield* run(`${rehearse} --finality soon`)).stderr).toMatch(/--finality.*"latest"/)
+    expect((yield* run("devnet --finality latest")).stderr).toMatch(/--finality.*add --source/)
     expect((yield* run(`${rehearse} --hosts 2`)).stderr).toMatch(/--hosts.*does not go with --source/)
     expect(readdirSync(folder)).not.toContain("rehearsal")
   }))

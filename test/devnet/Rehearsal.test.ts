@@ -3,8 +3,11 @@ import { NodeServices } from "@effect/platform-node"
 import { expect, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { rulesForRun } from "../../src/devnet/rehearsal/ChainRules.ts"
 import { readChoices } from "../../src/devnet/rehearsal/Files.ts"
 import { programsIn } from "../../src/devnet/rehearsal/Programs.ts"
+import { waitOf, waitText } from "../../src/devnet/rehearsal/Waiting.ts"
 import { temporaryFolder } from "../e2e/examples/guideShell.ts"
 import { until } from "../support/until.ts"
 
@@ -62,3 +65,24 @@ it.live("a command that is killed has not succeeded", () =>
     process.kill(pid(), "SIGKILL")
     expect((yield* Effect.flip(Fiber.join(running))).message).toContain("has stopped with exit code 137")
   }))
+
+it.live("it follows the newest block of a development chain, unless the file or the flag says otherwise", () =>
+  Effect.gen(function*() {
+    const { url: source } = yield* Anvil.start({ port: 0, chainId: 8_453 })
+    const evm = { kind: "evm" }
+    expect(yield* rulesForRun({ source }, evm)).toEqual({ finality: "latest", witnesses: false })
+    expect(yield* rulesForRun({ source, keys: "keys" }, { ...evm, finality: "safe" })).toEqual({})
+    expect(yield* rulesForRun({ source, keys: "keys", finality: 3 }, { ...evm, finality: "safe" })).toEqual({ finality: 3 })
+    const refusal = yield* Effect.flip(rulesForRun({ source, finality: "latest" }, { kind: "cometbft" }))
+    expect(refusal.message).toMatch(/--finality.*only its final blocks/)
+  }).pipe(Effect.provide(NodeServices.layer)))
+
+it.each([
+  [{ chain: { newest: 7, final: 7 } }, /the chain to make block 8\. Send a transaction/],
+  [{ chain: { newest: 12, final: 0 } }, /block 8 to become final.*has block 12, and its "finalized" one is 0.*--finality/],
+  [{ chain: { newest: 12, final: 9 } }, /the validators to sign a batch with block 8/],
+  [{ chain: { newest: 12, final: 9 }, checkpointedBatch: 3 }, /the provers to settle batch 3/],
+  [{ chain: undefined }, /the chain's node to answer/]
+])("it says what it waits for (%#)", (progress, text) => {
+  expect(waitText(waitOf({ settledHeight: 7, settledBatch: 2, checkpointedBatch: 2, ...progress }))).toMatch(text)
+})

@@ -9,6 +9,7 @@ import { Effect, FileSystem, Result, Schema, Struct } from "effect"
 import { existsSync, statSync } from "node:fs"
 import { dirname, join, resolve } from "node:path"
 import { provePossession } from "../../domain/QuorumCertificate.ts"
+import type { SourceRules } from "../../domain/source/SourceChain.ts"
 import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, readDocument, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { describeFaults, faultsOf, isMissing, isUnknown } from "../../platform/config/Faults.ts"
@@ -34,6 +35,8 @@ export interface RehearsalConfig {
   readonly source: string
   /** The team's key folder. Undefined: proofs are stand-ins. */
   readonly keys: string | undefined
+  /** Undefined: as the team's file says, or else as suits the chain. */
+  readonly finality?: SourceRules["finality"]
   readonly validators: number
   readonly provers: number
   /** 0 picks a free one. */
@@ -46,14 +49,14 @@ export interface Choices {
   readonly prover: Json
 }
 
-/** Small batches and updates, so that the first ones settle within a minute or two. */
+/** Each batch is a full update, so that even a single transaction settles within a minute or two. */
 const quickRollup: Json = {
   market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 } },
   price: { floor: "0.001 gwei" },
   blockGas: 1_000_000_000,
   blockTime: "12 seconds",
-  checkpointInterval: 2,
-  settling: { blocksPerUpdate: 2, maxBlocks: 16 }
+  checkpointInterval: 1,
+  settling: { blocksPerUpdate: 1, maxBlocks: 16 }
 }
 
 /** Small updates do not pay for the tip that anvil suggests, so a node would wait for cheaper gas. */
@@ -150,7 +153,12 @@ const provideStandIn = Effect.fnUntraced(function*(folder: string): WithFiles<st
   return folder
 })
 
-export const writeRun = Effect.fnUntraced(function*(config: RehearsalConfig, choices: Choices, l1: string): WithFiles<Run> {
+export const writeRun = Effect.fnUntraced(function*(
+  config: RehearsalConfig,
+  choices: Choices,
+  rules: Partial<SourceRules>,
+  l1: string
+): WithFiles<Run> {
   const folder = yield* makeRunFolder(config.folder, choices)
   const at = (name: string): string => join(folder, name)
   const keys = resolve(config.keys ?? (yield* provideStandIn(join(config.folder, "stand-in"))))
@@ -168,6 +176,7 @@ export const writeRun = Effect.fnUntraced(function*(config: RehearsalConfig, cho
   yield* writePrivateFile(at("l1.key"), l1Account(0).privateKey)
   yield* writeJson(at("rollup.json"), {
     ...choices.rollup,
+    source: complete(rules, choices.rollup["source"]),
     l1: { url: l1, chainId: l1ChainId, keyFile: "l1.key" },
     validators: validators.map(({ name }) => `${name}.json`),
     proofSystems: [{ keys }],

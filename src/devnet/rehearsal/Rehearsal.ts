@@ -3,16 +3,21 @@
  */
 import { Effect, type FileSystem, Option, Scope, Stream } from "effect"
 import { join } from "node:path"
+import { readJoinFile } from "../../chains/JoinFile.ts"
+import type { DeployedSource } from "../../domain/source/SourceChain.ts"
 import { fetchNearby } from "../../platform/net/OwnMachine.ts"
 import { parseStatus, type Status } from "../../rollup/watch/Status.ts"
 import * as Anvil from "../anvil/Anvil.ts"
 import { mineEvery } from "../Chain.ts"
 import { l1ChainId } from "../DevnetConfig.ts"
+import type { RunRules } from "./ChainRules.ts"
 import { type Choices, type RehearsalConfig, type Run, type Server, urlOf, writeRun } from "./Files.ts"
 import { type ProgramEnded, programsIn } from "./Programs.ts"
 
 export interface Rehearsal extends Run {
   readonly l1: string
+  /** As `join.json` has it. */
+  readonly source: DeployedSource
   /** No program is restarted, so that the team can see what its loss does. */
   readonly ends: Stream.Stream<ProgramEnded>
   /** What a program says of itself and the rollup. None while it does not answer. */
@@ -27,11 +32,12 @@ const statusOf: Rehearsal["statusOf"] = (server) =>
 
 export const startRehearsal = Effect.fnUntraced(function*(
   config: RehearsalConfig,
-  choices: Choices
+  choices: Choices,
+  rules: RunRules
 ): Effect.fn.Return<Rehearsal, Error, FileSystem.FileSystem | Scope.Scope> {
   const { url: l1 } = yield* Anvil.start({ port: config.l1Port, chainId: l1ChainId })
   yield* Effect.forkScoped(mineEvery(l1, "2 seconds"))
-  const run = yield* writeRun(config, choices, l1)
+  const run = yield* writeRun(config, choices, rules, l1)
   const { post, provers, validators, watch } = run
   const at = (name: string): string => join(run.folder, name)
   const programs = programsIn(run.folder, config.source)
@@ -56,5 +62,6 @@ export const startRehearsal = Effect.fnUntraced(function*(
     ...provers.map(({ name }) => programs.start(name, ["node", "--config", at(`${name}.json`)])),
     programs.start(watch.name, ["watch", ...following(watch)])
   ]).pipe(Scope.provide(yield* Scope.fork(yield* Effect.scope, "parallel")))
-  return { ...run, l1, statusOf, ends: Stream.mergeAll(ends.map(Stream.fromEffect), { concurrency: "unbounded" }) }
+  const source = (yield* readJoinFile(at("join.json"))).source!
+  return { ...run, l1, source, statusOf, ends: Stream.mergeAll(ends.map(Stream.fromEffect), { concurrency: "unbounded" }) }
 })

@@ -51,6 +51,9 @@ export const SourceRules = Schema.Struct({
   finality: Schema.optionalKey(Schema.Union([Schema.Literals(["finalized", "safe", "latest"]), Height])).annotateKey({
     description: "For `evm`: the tag of the newest final block, or its depth in blocks. Default: \"finalized\""
   }),
+  witnesses: Schema.optionalKey(Schema.Boolean).annotateKey({
+    description: "Whether validators ask their nodes for witnesses. Only stand-in proofs need none. Default: true"
+  }),
   transactionGas: Schema.optionalKey(Height).annotateKey({
     description: "For `cometbft`: the gas that each transaction counts beyond what the application reports. Default: 0"
   }),

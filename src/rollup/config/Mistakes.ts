@@ -3,6 +3,7 @@
  */
 import { Effect, FileSystem } from "effect"
 import { hostsOf, urlsOf } from "../../chains/l1/Providers.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import type { RollupFile } from "./RollupFile.ts"
@@ -25,6 +26,11 @@ function* providerWarnings({ l1: { url } }: RollupFile): Generator<string> {
   }
 }
 
+function* witnessWarnings({ l1: { chainId }, source }: RollupFile): Generator<string> {
+  if (source?.witnesses !== false || isDevelopmentChain(chainId)) return
+  yield "`source.witnesses` is false, so provers get nothing to execute. Remove it, unless your proofs are stand-ins"
+}
+
 /** Both kinds of key are 32 bytes in hex, so only the public key tells them apart. */
 const isValidatorKey = Effect.fnUntraced(function*(path: string, { validators }: RollupFile) {
   // A pipe gives its key only once.
@@ -42,5 +48,5 @@ export const likelyMistakes = Effect.fnUntraced(function*(
   at: (name: string) => string
 ): Effect.fn.Return<ReadonlyArray<string>, never, FileSystem.FileSystem> {
   const isShared = file.l1.keyFile !== undefined && (yield* isValidatorKey(at(file.l1.keyFile), file))
-  return [...priceWarnings(file), ...providerWarnings(file), ...isShared ? [sharedKey] : []]
+  return [...priceWarnings(file), ...providerWarnings(file), ...witnessWarnings(file), ...isShared ? [sharedKey] : []]
 })

@@ -24,6 +24,9 @@ export const hasBlock = (chainId: number, url: ProviderUrls | undefined) => (has
   return Effect.match(withL1Client(block, { chainId, url }), { onSuccess: (found) => found !== null, onFailure: () => true })
 }
 
+/** Whether a finding matters only to proofs that execute the chain's blocks. */
+export const concernsProofs = ({ subject }: SourceFinding): boolean => /^(client|rules)$|witnesses$/.test(subject)
+
 /** Finds nothing for a rollup without a source, or without a node to ask. */
 export const reviewSource = Effect.fnUntraced(function*(
   { l1, source }: SourcedRollup,
@@ -31,11 +34,12 @@ export const reviewSource = Effect.fnUntraced(function*(
   { isNew }: { readonly isNew: boolean }
 ): Effect.fn.Return<ReadonlyArray<SourceFinding>, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
   if (source === undefined || node === undefined) return []
-  return yield* examineSource(yield* openSource(source, node), {
+  const findings = yield* examineSource(yield* openSource(source, node), {
     start: source.start,
     firstUnproven: isNew ? (source.start?.height ?? source.height ?? Infinity) + 1 : undefined,
     l1: l1 && { chainId: l1.chainId, hasBlock: hasBlock(l1.chainId, l1.url) }
   })
+  return source.witnesses === false ? findings.filter((finding) => !concernsProofs(finding)) : findings
 }, Effect.scoped)
 
 export const sourceWarning = (finding: SourceFinding): ReadonlyArray<string> =>

@@ -1,7 +1,7 @@
 /**
  * Opens the node that an operator names with `--source`.
  */
-import { Effect, type FileSystem, Layer, type Scope } from "effect"
+import { Effect, type FileSystem, Layer, type Scope, Struct } from "effect"
 import { HttpUrl } from "../../chains/JoinFile.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
 import { layerKeptHttp } from "../../chains/ledger/RemoteLedger.ts"
@@ -18,11 +18,9 @@ const commandMark = /^command:\s*/
 
 const refuse = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--source", reason })
 
-/** @param node a URL or a command. No shared file names it, so a rollup's team cannot make an operator run a program. */
-export const openSource = Effect.fnUntraced(function*(
-  rules: SourceRules,
-  node: string
-): Effect.fn.Return<Source, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
+type Opening = Effect.fn.Return<Source, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope>
+
+const openNode = Effect.fnUntraced(function*(rules: SourceRules, node: string): Opening {
   if (rules.kind === "command" || commandMark.test(node)) {
     const command = node.replace(commandMark, "")
     // The shell's error would repeat a URL, and a validator shows its source's errors to strangers.
@@ -39,4 +37,10 @@ export const openSource = Effect.fnUntraced(function*(
   const url = yield* decodeConfiguration(HttpUrl, "--source")(node.replace(/^tcp:/, "http:"))
   const call = yield* Effect.provideContext(jsonRpc(url), yield* Layer.build(layerKeptHttp))
   return rules.kind === "evm" ? evmSource(call, rules) : cometBftSource(call, rules)
+})
+
+/** @param node a URL or a command. No shared file names it, so a rollup's team cannot make an operator run a program. */
+export const openSource = Effect.fnUntraced(function*(rules: SourceRules, node: string): Opening {
+  const source = yield* openNode(rules, node)
+  return rules.witnesses === false ? Struct.omit(source, ["part", "witness"]) : source
 })

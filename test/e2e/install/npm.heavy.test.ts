@@ -9,6 +9,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { onTestFinished } from "vitest"
+import { l1Account } from "../../../src/devnet/Chain.ts"
 import { isRecentNode } from "../../../src/platform/process/BundledNode.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { expectLockedVersions, expectSettlement, expectSoundReport, libraryPrograms, packClone, shellIn, smallDevnet, versionOf } from "./user.ts"
@@ -31,6 +32,23 @@ const page = readFileSync(join(packageRoot, "docs/start/install.md"), "utf8")
 
 /** The last block of commands in a section. */
 const commandsOf = (heading) => [...page.split(`### ${heading}\n`)[1].split("\n#")[0].matchAll(/```sh\n([^]*?)```/g)].at(-1)[1]
+
+/** With default flags, a rehearsal settles the only transfer of a fresh anvil. */
+const expectRehearsalOfAnvil = async (shell) => {
+  const [port] = await Effect.runPromise(freePorts(1))
+  const [from, to] = [0, 1].map((index) => l1Account(index).account.address)
+  const transfer = { from, to, value: "0x1" }
+  const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method: "eth_sendTransaction", params: [transfer] })
+  await shell.run(`trap 'kill $(jobs -p); wait; cat log >&2' EXIT
+    '${join(packageRoot, "node_modules", ".bin", "anvil")}' --port ${port} > anvil.log &
+    until grep -q Listening anvil.log; do kill -0 $!; sleep 1; done
+    node_modules/.bin/lignum devnet --source http://127.0.0.1:${port} 2> log &
+    until grep -q 'waiting for the chain to make block 1' log; do kill -0 $!; sleep 1; done
+    node --eval 'fetch("http://127.0.0.1:${port}", { method: "POST", headers: { "content-type": "application/json" }, body: ${JSON.stringify(body)} })'
+    until grep -q 'L1 has settled batch 1, up to block 1' log; do kill -0 $!; sleep 1; done`)
+  assert.strictEqual(await shell.run("grep -c 'real proofs would need' log"), "1")
+  await shell.run("! grep -i witness log | grep WARN")
+}
 
 describe("an install", () => {
   let folder, clone, commit, tarball
@@ -63,7 +81,7 @@ describe("an install", () => {
       return shellIn(home, { programs: [join(prefix, "bin"), programs], env: { npm_config_prefix: prefix } })
     }
 
-    it("from a tarball settles an update, which the manual's program reads", async () => {
+    it("from a tarball settles an update, which the manual's program reads, and rehearses a fresh anvil", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From a tarball")), versionOf(commit))
       await expectLockedVersions(shell)
@@ -77,6 +95,7 @@ describe("an install", () => {
         wait`)
       )
       assert.include(updates.map(({ to, toHash }) => `block ${to} is settled: ${toHash}`), await shell.run("cat settled"))
+      await expectRehearsalOfAnvil(shell)
     })
 
     it.skipIf(!hasGo)("settles a running geth by docs/rollup/rehearsal.md, and pays both provers", async () => {

@@ -1,4 +1,4 @@
-/** `Receipts.heavy.test.ts` compares the forecast with what an account really pays. */
+/** `Receipts.long.test.ts` compares the forecast with what an account really pays. */
 import { describe, expect, it } from "vitest"
 import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
 import { defaultShares } from "../../../src/domain/contracts/Rewards.ts"
