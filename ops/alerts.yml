@@ -240,7 +240,7 @@ groups:
           severity: warning
         annotations:
           summary: "A contract is named that replaces the state update. The node follows it by itself."
-          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it is active."
+          description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofsNotTaken
         expr: "lignum_condition{code=\"ProofsNotTaken\"} == 1"
@@ -248,7 +248,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The state update has no verifier for this node's proofs."
-          description: "Ask the rollup's team which proving keys and which version of lignum to use. Until then, this node settles nothing."
+          description: "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, and restart the node. Until then, this node settles nothing."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofRefused
         expr: "lignum_condition{code=\"ProofRefused\"} == 1"

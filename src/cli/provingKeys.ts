@@ -9,7 +9,7 @@ import type { NodeConfig } from "../prover/node/NodeConfig.ts"
 export const faultOfKeys = Effect.fnUntraced(function*({ l1, proving }: NodeConfig, deployment: Deployment) {
   // Imported here, so that help and wrong flags do not wait for the proof systems' code.
   const { expectKeysOf } = yield* Effect.promise(() => import("../prover/node/ProofPorts.ts"))
-  return yield* Effect.match(expectKeysOf(deployment, l1.addressesFile, proving), {
+  return yield* Effect.match(expectKeysOf(deployment, { contracts: l1.addressesFile, url: l1.url }, proving), {
     onSuccess: () => undefined,
     onFailure: ({ message }) => `The node will not start with these proving keys: ${message}`
   })

@@ -8,6 +8,9 @@ import { Address } from "../Hash.ts"
 import { Difference, explainDifference } from "../contracts/Audit.ts"
 import { kind } from "./Kind.ts"
 
+export const prepareUpgrade = "Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
+  "restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself."
+
 export const chainConditions = {
   L1Unavailable: kind({
     severity: "blocking",
@@ -76,16 +79,17 @@ export const chainConditions = {
     cure: ({ takesProofs }) =>
       takesProofs
         ? "Ask the rollup's team what changes. The node follows the new contract by itself. Until then, another decision can withdraw it."
-        : "Ask the rollup's team for the proving keys and the version of lignum that the new contract needs, and install them before that time.",
-    usualCure:
-      "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs, get the new proving keys and the new addresses file, and restart with both once it is active."
+        : prepareUpgrade,
+    usualCure: `Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: ${prepareUpgrade}`
   }),
   ProofsNotTaken: kind({
     severity: "blocking",
     meaning: "The state update has no verifier for this node's proofs.",
     facts: { system: Schema.String },
     message: ({ system }) => `the state update on L1 does not take this node's ${system} proofs: the verifier is switched off, or it has other keys`,
-    cure: () => "Ask the rollup's team which proving keys and which version of lignum to use. Until then, this node settles nothing."
+    cure: () =>
+      "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
+      "and restart the node. Until then, this node settles nothing."
   }),
   ProofRefused: kind({
     severity: "blocking",

@@ -93,7 +93,10 @@ const openStore = Effect.fnUntraced(function*(data: string, deployment: Deployme
 
 /** Checks the files that the configuration names, except for the L1 key. */
 export const fileChecks = ({ data, l1, proving, rpc }: NodeConfig, deployment: Deployment): ReadonlyArray<Check<FileSystem.FileSystem>> => [
-  { ...attemptCheck("the proving keys", expectKeysOf(deployment, l1.addressesFile, proving)), remark: expectKeyFolder(proving) },
+  {
+    ...attemptCheck("the proving keys", expectKeysOf(deployment, { contracts: l1.addressesFile, url: l1.url }, proving)),
+    remark: expectKeyFolder(proving)
+  },
   ...(proving.command === undefined ? [] : [attemptCheck("the external prover", findProver(proving.command))]),
   attemptCheck("the data folder", openStore(data, deployment)),
   ...(rpc === undefined ? [] : [attemptCheck("the secret of `rpc`", readSecret(rpc.secretFile))])

@@ -1,7 +1,7 @@
 /**
  * Checks L1: the rollup's contracts and the prover's accounts there.
  */
-import { Array, Clock, Duration, Effect, type FileSystem, Record, Result, type Scope } from "effect"
+import { Clock, Duration, Effect, Result, type Scope } from "effect"
 import type { PublicClient } from "viem"
 import { clockTolerance } from "../../domain/ClockError.ts"
 import type { Condition } from "../../domain/Condition.ts"
@@ -21,12 +21,10 @@ import { commandClient, l1Reader, withL1Client } from "../../chains/l1/L1Client.
 import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import { activeStateUpdate, proverGetters, readOne, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { ConfigFlags } from "../node/ConfigFlags.ts"
-import { keyFolders, type NodeConfig } from "../node/NodeConfig.ts"
+import { type NodeConfig } from "../node/NodeConfig.ts"
 import { takeMachineLock } from "../../platform/process/MachineLock.ts"
-import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { answerWithin, type Check } from "./Check.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
-import { expectKeyFolder } from "./FileChecks.ts"
 
 type Urls = NodeConfig["l1"]["url"]
 
@@ -142,22 +140,5 @@ export const gasCheck = ({ l1, rollup, settling }: Pick<NodeConfig, "l1" | "roll
     if (Result.isFailure(terms) && (terms.failure._tag === "GasTooDear" || terms.failure._tag === "BudgetSpent")) return terms.failure
     const updates = updatesAt(market, balance, gas)
     return updates < fewUpdates ? { _tag: "AccountLow", account, balance, updates } : undefined
-  }))
-})
-
-/** Checks whether the state update in office takes proofs with the configured keys (ST-10, ST-11). */
-export const verifiersCheck = (urls: Urls, deployment: Deployment, proving: NodeConfig["proving"]): Check<FileSystem.FileSystem> => ({
-  subject: "the verifiers on L1",
-  needs: "the contracts",
-  remark: expectKeyFolder(proving),
-  look: answered(urls, deployment, (client) => Effect.gen(function*() {
-    const inOffice = yield* ask(() => activeStateUpdate(client, deployment))
-    const folders = Array.getSomes(yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readKeyFolder(folder))))
-    const problems = yield* Effect.forEach(folders, ({ system }) => {
-      const proofSystems = Record.filter(deployment.proofSystems, (_, name) => name === system)
-      const requirements = requirementsOf(client, new Deployment({ ...deployment, stateUpdate: inOffice, proofSystems }), {})
-      return requirements.find(({ name }) => name === "verifiers")!.problem
-    })
-    return folders[0] === undefined || problems.includes(undefined) ? undefined : { _tag: "ProofsNotTaken", system: folders[0].system }
   }))
 })

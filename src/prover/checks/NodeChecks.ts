@@ -19,7 +19,7 @@ import { costCheck } from "./CostCheck.ts"
 import { databaseCheck } from "./DatabaseCheck.ts"
 import { attemptCheck, diskCheck, fileChecks } from "./FileChecks.ts"
 import { historyCheck } from "./HistoryCheck.ts"
-import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, registrationCheck, senderCheck, verifiersCheck } from "./L1Checks.ts"
+import { accountCheck, clockCheck, contractsCheck, earningsCheck, gasCheck, registrationCheck, senderCheck } from "./L1Checks.ts"
 import { expectFree, expectFreePorts, ledgerCheck, peersCheck } from "./NetworkChecks.ts"
 import { providersCheck } from "./ProvidersCheck.ts"
 import { livenessCheck, refundChecks } from "./LivenessCheck.ts"
@@ -28,6 +28,7 @@ import { reachCheck } from "./ReachCheck.ts"
 import { relayChecks } from "./RelayCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
 import { turnChecks } from "./TurnCheck.ts"
+import { verifiersCheck } from "./VerifiersCheck.ts"
 import { awaitSound, keepWatching } from "./Watch.ts"
 import { hasCode } from "../../platform/errors/SystemFault.ts"
 
@@ -124,7 +125,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     peersCheck(config.gossip, yield* peerIdOf(config)),
     ...addressChecks(config.gossip),
     ...machineChecks(config),
-    verifiersCheck(l1.url, contracts, proving),
+    yield* verifiersCheck(l1.url, contracts, proving),
     historyCheck({ deployment: contracts, url: [l1.url].flat().join(",") }),
     reachCheck(config),
     ...yield* paceChecks(config, contracts.chainId),

@@ -3,33 +3,46 @@
  */
 import { Array, Context, Effect, Layer, Order } from "effect"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import type { ProviderUrls } from "../../chains/l1/Providers.ts"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
 import { loadKeys } from "../../proofs/keys/CircuitKeys.ts"
 import * as CommandProofs from "../../proofs/command/CommandProofs.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
+import { type KeyFolder, keysOnL1 } from "./KeysOnL1.ts"
 import { keyFolders, type ProvingConfig } from "./NodeConfig.ts"
 import type { MachineProving } from "./OperatorSettings.ts"
 import { withVerifyLimit } from "./VerifyLimit.ts"
 
 const unfit = (condition: Condition) => new NodeUnfit({ condition })
 
+const isAnyOnL1 = (url: ProviderUrls, deployment: Deployment, folders: ReadonlyArray<KeyFolder>): Effect.Effect<boolean> =>
+  Effect.match(keysOnL1(url, deployment, folders), {
+    onSuccess: ({ next, now }) => now.length + (next?.taken.length ?? 0) > 0,
+    onFailure: () => false
+  })
+
 /**
- * Refuses keys that the deployed contracts do not verify, and development keys unless deployment and node both allow
- * them.
+ * Refuses a proof system for which the node has no keys that the contracts verify, and development keys unless
+ * deployment and node both allow them. Further keys of a system may be those of an earlier or a later state update.
  *
- * @param contracts where the deployment comes from
+ * @param l1 `contracts` says where the deployment comes from. L1 is asked only about keys that it lacks.
  */
 export const expectKeysOf = Effect.fnUntraced(function*(
-  { chainId, developmentKeys, proofSystems }: Deployment,
-  contracts: string,
+  deployment: Deployment,
+  { contracts, url }: { readonly contracts: string; readonly url: ProviderUrls },
   proving: Pick<typeof ProvingConfig.Type, "keys" | "developmentKeys">
 ) {
-  for (const keys of keyFolders(proving)) {
-    const { developmentOnly, system, verifyingKeys } = yield* readKeyFolder(keys)
-    if (proofSystems[system]?.verifyingKeys !== verifyingKeys)
-      return yield* unfit({ _tag: "KeysForeign", keys: `the keys in ${keys}`, contracts })
+  const { chainId, developmentKeys, proofSystems } = deployment
+  const folders = yield* Effect.forEach(keyFolders(proving), (folder) => {
+    return Effect.map(readKeyFolder(folder), (read) => ({ ...read, folder }))
+  })
+  for (const { developmentOnly, folder: keys, system } of folders) {
+    const twins = folders.filter((each) => each.system === system)
+    const isKnown = twins.some(({ verifyingKeys }) => verifyingKeys === proofSystems[system]?.verifyingKeys) ||
+      (system in proofSystems && (yield* isAnyOnL1(url, deployment, twins)))
+    if (!isKnown) return yield* unfit({ _tag: "KeysForeign", keys: `the keys in ${keys}`, contracts })
     const reason = yield* unfitKeys(
       { developmentOnly },
       {
@@ -89,7 +102,11 @@ export const inRollupsOrder = Effect.fnUntraced(
   function*(systems: ReadonlyArray<ProofSystem["Service"]>, { proofSystems }: Deployment) {
     const sorted = Array.sortWith(
       systems.map(withVerifyLimit),
-      ({ id }) => proofSystems[id]?.id ?? Number.POSITIVE_INFINITY,
+      ({ id, verifyingKeys }) => {
+        const known = proofSystems[id]
+        // Of two with one name, the deployment's comes first.
+        return known === undefined ? Infinity : known.id + (known.verifyingKeys === verifyingKeys ? 0 : 0.5)
+      },
       Order.Number
     )
     return Array.isReadonlyArrayNonEmpty(sorted) ? systemsContext(sorted) : yield* unfit({ _tag: "KeysMissing" })

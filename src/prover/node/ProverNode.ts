@@ -24,6 +24,7 @@ import { ProverPool, ProverPoolRpcs } from "../roles/pool/ProverPool.ts"
 import { RewardAuditor, RewardAuditorRpcs } from "../roles/auditor/RewardAuditor.ts"
 import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
 import { Settler, SettlerOptions, SettlerRpcs } from "../roles/settler/Settler.ts"
+import { layerUpgradeGossip } from "../roles/exchange/UpgradeGossip.ts"
 import { SystemsInUse } from "./SystemsInUse.ts"
 import { TreePlanner, TreePlannerRpcs } from "../roles/planner/TreePlanner.ts"
 import { serveRole } from "../rpc/RoleService.ts"
@@ -122,12 +123,14 @@ export const heedRestarts = Effect.fnUntraced(function*({ restart }: Pick<Superv
 /** The services that the children need beside the ports. */
 export type RoleSurroundings = Roles | RollupView | Outbox | Alarms | ProofGossip | L1 | SystemsInUse | ProgressWatch
 
+const exchange = Layer.provide(ProofExchange.layer, layerUpgradeGossip)
+
 /** The seven roles as supervised children, in the order in which they are started. */
 export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | RoleTransport>> = [
   child("checkpoint-watcher", servers["checkpoint-watcher"], CheckpointWatcher.layer),
   child("prover-pool", servers["prover-pool"], Layer.provide(ProverPool.layer, SystemsInUse.forRole)),
   child("tree-planner", servers["tree-planner"], Layer.provide(TreePlanner.layer, SystemsInUse.forRole)),
-  child("proof-exchange", servers["proof-exchange"], Layer.provide(ProofExchange.layer, SystemsInUse.forRole)),
+  child("proof-exchange", servers["proof-exchange"], Layer.provide(exchange, SystemsInUse.forRole)),
   child("fee-controller", servers["fee-controller"], FeeController.layer),
   child("settler", servers.settler, Layer.provide(Settler.layer, SystemsInUse.forRole)),
   child("reward-auditor", servers["reward-auditor"], RewardAuditor.layer)

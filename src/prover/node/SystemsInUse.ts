@@ -1,18 +1,35 @@
 /**
  * Chooses the proof systems that this node uses: those whose proofs L1 takes, in the rollup's order. The first one proves blocks and
  * updates, and the others prove redundancy turns (RW-4). When the validators switch the first one off, the next one takes over (ST-11).
+ *
+ * An operator may also name the keys of a successor (ST-10). They wait until L1 takes them, and the former keys wait
+ * from then on, in case a reorganisation takes the installation back. A node without the keys in office is paused.
  */
-import { Context, Effect, Layer, Schema, Stream, SubscriptionRef } from "effect"
+import { Array, Context, Effect, Layer, Option, Schema, Stream, SubscriptionRef } from "effect"
 import { L1, systemIdOf } from "../../chains/l1/L1.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { allSystems, type ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
-import { followOffice, type Office } from "../roles/settler/OfficeWatch.ts"
+import { followOffice, IsPaused, type Office, SpareSystems } from "../roles/settler/OfficeWatch.ts"
 import type { RollupView } from "../../chains/l1/RollupView.ts"
+import { keysNote, Store } from "../store/Store.ts"
 
+type System = ProofSystem["Service"]
 type Systems = Effect.Success<typeof allSystems>
 
-const namesOf = (systems: ReadonlyArray<ProofSystem["Service"]>): string => systems.map(({ id }) => id).join(" and ")
+interface Choice {
+  readonly systems: Systems
+  readonly isPaused: boolean
+}
+
+const nameOf = ({ isPaused, systems }: Choice, all: Systems): string => {
+  const hasTwin = (system: System): boolean => all.some((other) => other !== system && other.id === system.id)
+  const names = systems.map((each) => hasTwin(each) ? `${each.id} with the keys ${each.verifyingKeys}` : each.id)
+  return isPaused ? "keys that this node lacks" : names.join(" and ")
+}
+
+/** The roles know a system by its name, so they get only the first one of each name. */
+const oneOfEach = (systems: Systems): Systems => Array.dedupeWith(systems, (one, other) => one.id === other.id)
 
 /** L1 takes proofs of other systems than before. The role starts again with them. */
 export class SystemsChanged extends Schema.TaggedError<SystemsChanged>()("SystemsChanged", { before: Schema.String, now: Schema.String }) {
@@ -21,51 +38,80 @@ export class SystemsChanged extends Schema.TaggedError<SystemsChanged>()("System
   }
 }
 
-export class SystemsInUse extends Context.Service<SystemsInUse, {
-  /** The current systems, then every change. */
-  readonly changes: Stream.Stream<Systems>
-}>()("lignum/SystemsInUse") {
-  static readonly layer: Layer.Layer<SystemsInUse, never, ProofSystem | L1 | RollupView> = Layer.effect(
-    SystemsInUse,
-    Effect.gen(function*() {
-      const l1 = yield* L1
-      const all = yield* allSystems
-      const inUse = yield* SubscriptionRef.make<Systems>(all)
-      /** Only a successor of the first state update can have other verifiers, so only then L1 has to be asked. */
-      const taken = ({ predecessors, switchedOff }: Office) =>
-        Effect.filter(all, ({ id, verifyingKeys }) => {
-          const system = systemIdOf(l1, id)
-          if (switchedOff.includes(system)) return Effect.succeed(false)
-          return predecessors === 0 ? Effect.succeed(true) : l1.takesProofs(system, verifyingKeys)
-        })
-      const choose = Effect.fnUntraced(function*(office: Office) {
-        const [first, ...others] = yield* taken(office)
-        // Without any, the node waits for the successor of the state update with what it has.
-        if (first === undefined) return
-        const next: Systems = [first, ...others]
-        if (namesOf(next) === namesOf(yield* SubscriptionRef.get(inUse))) return
-        if (office.predecessors > 0) {
-          // A provider that is behind gives a wrong answer, and acting on it would cost all running proofs.
-          yield* Effect.sleep("1 minute")
-          if (namesOf(yield* taken(office)) !== namesOf(next)) return
-        }
-        yield* SubscriptionRef.set(inUse, next)
-      })
-      if (all.length > 1) yield* superviseLoops({ "choice of proof systems": followOffice(choose) })
-      return SystemsInUse.of({ changes: SubscriptionRef.changes(inUse) })
+/** Until L1 answers, the keys of the stored proofs count. Other keys would have those proofs deleted. */
+const firstChoice = Effect.fnUntraced(function*(all: Systems): Effect.fn.Return<Choice, never, Store> {
+  const { note } = yield* Store
+  const keysOf = Effect.fnUntraced(function*(system: System) {
+    const twins = all.filter(({ id }) => id === system.id)
+    const last = twins.length > 1 ? yield* note(keysNote(system.id)) : Option.none()
+    return twins.find(({ verifyingKeys }) => Option.contains(last, verifyingKeys)) ?? system
+  })
+  return { systems: yield* Effect.forEach(oneOfEach(all), keysOf), isPaused: false }
+})
+
+const make = Effect.fnUntraced(function*() {
+  const l1 = yield* L1
+  const all = yield* allSystems
+  const inUse = yield* SubscriptionRef.make(yield* firstChoice(all))
+  const hasTwins = oneOfEach(all).length < all.length
+  /** The number of upgrades at the last choice. */
+  let upgrades: number | undefined
+
+  const decide = Effect.fnUntraced(function*({ predecessors, successor, switchedOff }: Office, before: Choice) {
+    const switchedOn = all.filter(({ id }) => !switchedOff.includes(systemIdOf(l1, id)))
+    // The start has compared the keys with the first state update, so L1 is asked only if there is another one.
+    const mustAsk = hasTwins || predecessors > 0 || successor !== null || before.isPaused
+    const taken = yield* Effect.filter(switchedOn, ({ id, verifyingKeys }) => {
+      return mustAsk ? l1.takesProofs(systemIdOf(l1, id), verifyingKeys) : Effect.succeed(true)
     })
+    if (Array.isReadonlyArrayNonEmpty(taken)) return { systems: oneOfEach(taken), isPaused: false }
+    // While its verifiers are only switched off, the node goes on, because a successor may take the same proofs.
+    return switchedOn.length === 0 ? before : { ...before, isPaused: true }
+  })
+
+  const choose = Effect.fnUntraced(function*(office: Office) {
+    const before = yield* SubscriptionRef.get(inUse)
+    const next = yield* decide(office, before)
+    const isUpgrade = upgrades !== office.predecessors
+    upgrades = office.predecessors
+    if (nameOf(next, all) === nameOf(before, all)) return
+    // A provider that is behind gives a wrong answer, and acting on it would cost all running proofs. But after an
+    // upgrade, such a provider would not know the new keys.
+    const hasNewKeys = next.systems[0].id === before.systems[0].id && next.systems[0] !== before.systems[0]
+    const isSure = (isUpgrade && hasNewKeys) || (office.predecessors === 0 && office.switchedOff.length > 0)
+    if (!isSure && !before.isPaused) {
+      yield* Effect.sleep("1 minute")
+      if (nameOf(yield* decide(office, before), all) !== nameOf(next, all)) return
+    }
+    yield* SubscriptionRef.set(inUse, next)
+  })
+  yield* superviseLoops({ "choice of proof systems": followOffice(choose) })
+  return { all, changes: SubscriptionRef.changes(inUse) }
+})
+
+export class SystemsInUse extends Context.Service<SystemsInUse, {
+  /** All that the operator has named. */
+  readonly all: Systems
+  /** The current choice, then every change. */
+  readonly changes: Stream.Stream<Choice>
+}>()("lignum/SystemsInUse") {
+  static readonly layer: Layer.Layer<SystemsInUse, never, ProofSystem | L1 | RollupView | Store> = Layer.effect(
+    SystemsInUse,
+    make()
   )
 
   /** Gives a role the systems in use. The role fails when they change, so that it starts again with the new ones. */
   static readonly forRole: Layer.Layer<ProofSystem, never, SystemsInUse | RoleFibers> = Layer.effectContext(
     Effect.gen(function*() {
-      const { changes } = yield* SystemsInUse
+      const { all, changes } = yield* SystemsInUse
       const { fork } = yield* RoleFibers
       const now = yield* Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
-      yield* fork(
-        Stream.runForEach(changes, (next) => next === now ? Effect.void : Effect.fail(new SystemsChanged({ before: namesOf(now), now: namesOf(next) })))
+      const changed = (next: Choice) => new SystemsChanged({ before: nameOf(now, all), now: nameOf(next, all) })
+      yield* fork(Stream.runForEach(changes, (next) => next === now ? Effect.void : Effect.fail(changed(next))))
+      return systemsContext(now.systems).pipe(
+        Context.add(SpareSystems, all.filter((system) => !now.systems.includes(system))),
+        Context.add(IsPaused, now.isPaused)
       )
-      return systemsContext(now)
     })
   )
 }

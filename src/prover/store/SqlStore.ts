@@ -11,13 +11,12 @@ import { outgoingTables } from "./OutgoingTables.ts"
 import { filesPrunedAtOnce, pruneProofFiles } from "./ProofFileTable.ts"
 import { proofTables } from "./ProofTables.ts"
 import { withoutNews } from "./Rows.ts"
-import { Store } from "./Store.ts"
+import { keysNote, Store } from "./Store.ts"
 import { makeStoreTables } from "./StoreTables.ts"
 
 const day = 24 * 3_600_000
 
 /** Name of the note with the keys of a system's stored proofs. */
-const keysNote = (system: ProofSystemId): string => `verifying keys of ${system}`
 
 /** The most rows per table to delete at once. */
 const prunedAtOnce = 200

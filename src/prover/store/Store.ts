@@ -144,3 +144,6 @@ export class Store extends Context.Service<Store, {
   /** Stores a text for the next process, and replaces the one under that name. */
   readonly putNote: (name: string, body: string) => Effect.Effect<void>
 }>()("lignum/Store") {}
+
+/** The note that has the verifying keys of the stored proofs of a system. */
+export const keysNote = (system: ProofSystemId): string => `verifying keys of ${system}`

@@ -52,7 +52,7 @@ const announce = Effect.fnUntraced(
     )
     yield* Effect.logInfo(
       `tell the provers to fetch ${hasNext ? `${nextJoinOf(rollup)} and the keys that it names` : "the new keys"} before ${from}. ` +
-        "They keep their present files until the successor is active, and restart with the new ones then"
+        "A node that has the new key folder beside the present one in `proving.keys` changes over by itself"
     )
   }
 )

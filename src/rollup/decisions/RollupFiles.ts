@@ -125,7 +125,8 @@ export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sen
   yield* writeJoinFile(files.join, join)
   yield* (yield* FileSystem.FileSystem).remove(nextJoinOf(files), { force: true })
   yield* Effect.logInfo(
-    `tell the provers to restart now with ${files.join}, and the keys in ${join.proving.keys.join(", ")}`
+    `provers that have the keys in ${join.proving.keys.join(", ")} change over by themselves. ` +
+      `Tell the others to restart now with these keys, and give new provers ${files.join}`
   )
   if (rollup.file.market === undefined) return
   yield* Effect.logInfo("restart the program that posts checkpoints, too, so that it pays for the new refund")

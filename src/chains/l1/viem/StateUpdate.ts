@@ -19,7 +19,7 @@ const isRefusal = (error: unknown): boolean =>
   error.walk((each) => each instanceof ContractFunctionZeroDataError || each instanceof ContractFunctionRevertedError) !==
     null
 
-const takesProofs = (
+export const takesProofs = (
   client: PublicClient,
   address: Address,
   system: number,

@@ -27,6 +27,7 @@ import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { Store } from "../../store/Store.ts"
 import { makeWitnessReader } from "../../witnesses/WitnessReader.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
+import { IsPaused } from "../settler/OfficeWatch.ts"
 import { JobRequests } from "./JobRequests.ts"
 import { ProofFailure } from "./ProofFailure.ts"
 import { ProofRequests } from "./ProofRequests.ts"
@@ -154,9 +155,10 @@ const forgetSettled = Effect.fnUntraced(function*(
 
 /** Another proof system took over, the keys are new, or an earlier version named its jobs differently. */
 const cancelUseless = Effect.fnUntraced(function*({ account, jobs, systems }: ReviewParts) {
+  const isPaused = yield* IsPaused
   const isUseless = ({ id, requires }: Pick<JobSpec, "id" | "requires">) => {
     const system = systems.find((each) => proofSystemOf(each) === requires.proofSystem)
-    return system === undefined || Option.exists(aboutOf(id), ({ block, kind }) => kind === "block" && id !== blockJobId(block, account, system.id))
+    return isPaused || system === undefined || Option.exists(aboutOf(id), ({ block, kind }) => kind === "block" && id !== blockJobId(block, account, system.id))
   }
   const useless = (yield* jobs.list({ states: ["ready", "running"], most: noLimit })).filter(isUseless)
   if (useless.length > 0) yield* jobs.cancel(useless.map(({ id }) => id), "this node no longer needs it")
@@ -184,11 +186,15 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
       yield* fibers.fork(review.sweepForever())
       yield* fibers.fork(Stream.runForEach(jobs.changes, (view) => alarms.observe("the pool's jobs", stuckIn(view))))
 
+      // All roles that ask for proofs start again when the pause ends.
+      const isPaused = yield* IsPaused
+      const unlessPaused = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => isPaused ? Effect.never : work
+
       return ProverPool.of({
-        proveBlock: Effect.fn("ProverPool.proveBlock")(({ block, system }) => proofs.proveBlock(block, system)),
-        proveAncestry: Effect.fn("ProverPool.proveAncestry")(({ checkpoint, end }) => proofs.proveAncestry(end, checkpoint)),
-        merge: Effect.fn("ProverPool.merge")(({ parts }) => proofs.merge(parts)),
-        proveForL1: Effect.fn("ProverPool.proveForL1")(({ ancestry, proof }) => proofs.proveForL1(proof, ancestry)),
+        proveBlock: Effect.fn("ProverPool.proveBlock")(({ block, system }) => unlessPaused(proofs.proveBlock(block, system))),
+        proveAncestry: Effect.fn("ProverPool.proveAncestry")(({ checkpoint, end }) => unlessPaused(proofs.proveAncestry(end, checkpoint))),
+        merge: Effect.fn("ProverPool.merge")(({ parts }) => unlessPaused(proofs.merge(parts))),
+        proveForL1: Effect.fn("ProverPool.proveForL1")(({ ancestry, proof }) => unlessPaused(proofs.proveForL1(proof, ancestry))),
         refused: Effect.fn("ProverPool.refused")((refusal) => fibers.fork(refusals.hear(refusal))),
         cancel: Effect.fn("ProverPool.cancel")(({ blocks, merges, reason }) =>
           jobs.cancel([...blocks.flatMap((block) => systems.map(({ id }) => blockJobId(block, l1.account, id))), ...merges.map(mergeJobId)], reason)

@@ -8,7 +8,7 @@
  * corrects it, and too much would hold an update back for good.
  */
 import { Effect, Result } from "effect"
-import { L1, outOfGas, revertedWithoutReason, type Update } from "../../../chains/l1/L1.ts"
+import { L1, outOfGas, revertedWithoutReason, systemIdOf, type Update } from "../../../chains/l1/L1.ts"
 import { earningsOf } from "../../../domain/contracts/UpdateRewards.ts"
 import { guessedGasOf } from "../../../domain/fees/CallGas.ts"
 import { leastUpdateGas } from "../../../domain/fees/ReceiptGas.ts"
@@ -128,7 +128,11 @@ export class Estimates {
     if (mayLackGas && (yield* this.shrink(plan, gas.message))) return undefined
     if (isProofInvalid(gas.error)) {
       this.#wasInvalid = true
-      yield* alarms.observe("settler's proof", { _tag: "ProofRefused", system, subject: subjectOf(plan) })
+      // After an upgrade to other keys, the prover is not at fault, and `ProofsNotTaken` says so.
+      const l1 = yield* L1
+      const isTaken = yield* l1.takesProofs(systemIdOf(l1, system), (yield* ProofSystem).verifyingKeys)
+      const refused = { _tag: "ProofRefused", system, subject: subjectOf(plan) } as const
+      yield* alarms.observe("settler's proof", isTaken ? refused : undefined)
       yield* (yield* ProverPool).refused(parts)
     }
     return yield* gas

@@ -2,16 +2,25 @@
  * Tells the operator when the validators name a successor of the state update (ST-10), and when the state update in office does not take this
  * node's proofs (ST-11).
  */
-import { Effect, Equal, Schedule, Stream } from "effect"
+import { Context, Effect, Equal, Option, Schedule, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
 import type { RollupState } from "../../../chains/l1/RollupState.ts"
-import { allSystems } from "../../../proofs/ProofSystem.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import { allSystems, type ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import { retry, type RetryOptions } from "../../../platform/telemetry/Retry.ts"
 
 /** What the validators decided about the state update. */
 export type Office = Pick<RollupState, "predecessors" | "successor" | "switchedOff">
+
+/** The node's systems whose proofs L1 does not take now, such as those of a successor. */
+export const SpareSystems = Context.Reference<ReadonlyArray<ProofSystem["Service"]>>("lignum/SpareSystems", {
+  defaultValue: () => []
+})
+
+/** Whether the node lacks the keys in office. It then proves nothing. */
+export const IsPaused = Context.Reference<boolean>("lignum/IsPaused", { defaultValue: () => false })
 
 const asking: RetryOptions<L1Unavailable> = {
   what: "ask L1 which proofs it takes",
@@ -36,16 +45,19 @@ export const followOffice = Effect.fnUntraced(function*(ask: (office: Office) =>
 export const watchOffice = Effect.gen(function*() {
   const alarms = yield* Alarms
   const l1 = yield* L1
-  const systems = yield* allSystems
-  const [{ id, verifyingKeys }] = systems
+  const systems = [...yield* allSystems, ...yield* SpareSystems]
+  const { id } = systems[0]!
+  const isAnyTaken = (contract?: Address): Effect.Effect<boolean, L1Unavailable> => {
+    const takes = (system: ProofSystem["Service"]) => l1.takesProofs(systemIdOf(l1, system.id), system.verifyingKeys, contract)
+    return Effect.map(Effect.findFirst(systems, takes), Option.isSome)
+  }
 
   const look = Effect.fnUntraced(function*({ successor }: Office) {
-    const isTaken = yield* l1.takesProofs(systemIdOf(l1, id), verifyingKeys)
-    yield* alarms.observe("office", isTaken ? undefined : { _tag: "ProofsNotTaken", system: id })
+    yield* alarms.observe("office", (yield* isAnyTaken()) ? undefined : { _tag: "ProofsNotTaken", system: id })
     if (successor === null) return yield* alarms.observe("successor", undefined)
     const { contract, dueAt } = successor
-    const taken = yield* Effect.filter(systems, ({ id, verifyingKeys }) => l1.takesProofs(systemIdOf(l1, id), verifyingKeys, contract))
-    yield* alarms.observe("successor", { _tag: "SuccessorNamed", contract, dueAt, takesProofs: taken.length > 0 })
+    const takesProofs = yield* isAnyTaken(contract)
+    yield* alarms.observe("successor", { _tag: "SuccessorNamed", contract, dueAt, takesProofs })
   })
 
   return yield* followOffice(look)

@@ -1,0 +1,46 @@
+/**
+ * Asks L1 which of a node's key folders it takes: now, and under a successor that a decision has named (ST-10). The
+ * addresses file knows only the keys of the day on which it was written.
+ */
+import { Effect } from "effect"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { activeStateUpdate, readOne, registryGetters } from "../../chains/l1/contracts/Getters.ts"
+import type { L1Unavailable } from "../../chains/l1/L1.ts"
+import { l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
+import type { ProviderUrls } from "../../chains/l1/Providers.ts"
+import { ask } from "../../chains/l1/viem/Clients.ts"
+import { takesProofs } from "../../chains/l1/viem/StateUpdate.ts"
+import type { Address, Bytes32 } from "../../domain/Hash.ts"
+
+export interface KeyFolder {
+  readonly folder: string
+  readonly system: string
+  readonly verifyingKeys: Bytes32
+}
+
+export interface TakenKeys {
+  readonly now: ReadonlyArray<KeyFolder>
+  /** Undefined while no successor is named. `dueAt` is in seconds. */
+  readonly next: { readonly dueAt: bigint; readonly taken: ReadonlyArray<KeyFolder> } | undefined
+}
+
+export const keysOnL1 = (
+  url: ProviderUrls,
+  deployment: Deployment,
+  folders: ReadonlyArray<KeyFolder>
+): Effect.Effect<TakenKeys, Pick<L1Unavailable, "reason">> =>
+  withL1Client(
+    Effect.gen(function*() {
+      const client = yield* l1Reader
+      const takenBy = (contract: Address) =>
+        Effect.filter(folders, ({ system, verifyingKeys }) => {
+          return takesProofs(client, contract, deployment.proofSystems[system]?.id ?? 0, verifyingKeys)
+        })
+      const inOffice = yield* ask("CheckpointRegistry.stateUpdate", () => activeStateUpdate(client, deployment))
+      const { successor } = registryGetters(deployment)
+      const named = yield* ask("CheckpointRegistry.successor", () => readOne(client, "latest", successor))
+      const next = named === null ? undefined : { dueAt: named.dueAt, taken: yield* takenBy(named.contract) }
+      return { now: yield* takenBy(inOffice), next }
+    }),
+    { url, chainId: deployment.chainId }
+  )
