@@ -3,7 +3,7 @@
  *
  * The supervisor handles names, limits and backoff. It does not know what its children do.
  */
-import { Context, Deferred, Duration, Effect, Exit, Fiber, Queue, Runtime, Schema, Scope, type Stream, SubscriptionRef } from "effect"
+import { Cause, Context, Deferred, Duration, Effect, Exit, Fiber, Predicate, Queue, Runtime, Schema, Scope, type Stream, SubscriptionRef } from "effect"
 import { oneLine } from "../errors/Failure.ts"
 import { uptime } from "../time/Uptime.ts"
 import { asPart } from "./Part.ts"
@@ -35,6 +35,9 @@ export interface SupervisorOptions {
 
 /** The reason of a restart that the operator asked for. */
 export const restartAsked = "the operator asked for it"
+
+/** A child ends with an error that has this mark if it only needs a new start. That is no failure. */
+const isPlanned = (cause: Cause.Cause<unknown>): boolean => Predicate.hasProperty(Cause.squash(cause), "isPlanned")
 
 export const ChildStatus = Schema.Struct({
   name: Schema.String,
@@ -81,7 +84,7 @@ interface Slot<R> {
 }
 
 type News =
-  | { readonly _tag: "Ended"; readonly index: number; readonly life: number; readonly failure: string }
+  | { readonly _tag: "Ended" | "Planned"; readonly index: number; readonly life: number; readonly failure: string }
   /** The restart delay is over, or the child has run for a whole window without a failure. */
   | { readonly _tag: "RestartDue" | "Recovered"; readonly index: number; readonly life: number }
   | { readonly _tag: "Asked"; readonly index: number; readonly life: number }
@@ -127,7 +130,10 @@ export const supervise = Effect.fnUntraced(function*<R>(
       Effect.flatten,
       asPart,
       Effect.provideContext(Context.add(context, Scope.Scope, scope)),
-      Effect.onExit((exit) => Queue.offer(news, { _tag: "Ended", index, life, failure: Exit.isFailure(exit) ? oneLine(exit.cause) : "it ended unexpectedly" }))
+      Effect.onExit((exit) => {
+        if (Exit.isSuccess(exit)) return Queue.offer(news, { _tag: "Ended", index, life, failure: "it ended unexpectedly" })
+        return Queue.offer(news, { _tag: isPlanned(exit.cause) ? "Planned" : "Ended", index, life, failure: oneLine(exit.cause) })
+      })
     )
     // Children do not wait for each other, because one may take an hour to start.
     const fiber = yield* Effect.forkDetach(lifetime, { startImmediately: true })
@@ -164,6 +170,15 @@ export const supervise = Effect.fnUntraced(function*<R>(
     )
   })
 
+  /** The delay lets all children with the same reason stop before the first one starts. */
+  const planned = Effect.fnUntraced(function*(index: number, reason: string) {
+    const slot = slots[index]!
+    yield* stop(index)
+    yield* awaitRestart(index, reason)
+    yield* Effect.logInfo(`${slot.child.name} starts again: ${reason}`)
+    yield* Effect.forkScoped(Effect.delay(Queue.offer(news, { _tag: "RestartDue", index, life: slot.life }), delayOf(1)))
+  })
+
   const restart = Effect.fnUntraced(function*(index: number) {
     yield* start(index)
     const { life, unhealthy } = slots[index]!
@@ -186,6 +201,8 @@ export const supervise = Effect.fnUntraced(function*<R>(
           switch (item._tag) {
             case "Ended":
               return ended(item.index, item.failure)
+            case "Planned":
+              return planned(item.index, item.failure)
             case "RestartDue":
               return restart(item.index)
             case "Asked":

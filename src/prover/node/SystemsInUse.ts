@@ -33,6 +33,8 @@ const oneOfEach = (systems: Systems): Systems => Array.dedupeWith(systems, (one,
 
 /** L1 takes proofs of other systems than before. The role starts again with them. */
 export class SystemsChanged extends Schema.TaggedError<SystemsChanged>()("SystemsChanged", { before: Schema.String, now: Schema.String }) {
+  readonly isPlanned = true
+
   override get message() {
     return `L1 took proofs of ${this.before}, and now takes those of ${this.now}`
   }

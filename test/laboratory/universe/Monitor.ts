@@ -66,7 +66,9 @@ class Monitor {
       const storedAt = stored?.second ?? -Infinity
       const moment = { plan, now, prover, runsSince, hasProven, storedAt, alarms, alarmedUntil, ...stall }
       const unexplained = alarms.filter(({ cause }) => !script?.explains.includes(cause._tag))
-      const isDefect = (failure: string) => !injectedDefect.test(failure) && !(plan.secondSystem && takeOver.test(failure))
+      const hasUpgrade = plan.faults.some(({ _tag }) => _tag === "KeyUpgrade")
+      const causes = [injectedDefect, ...plan.secondSystem ? [takeOver] : [], ...hasUpgrade ? [/keys that this node lacks/] : []]
+      const isDefect = (failure: string) => !causes.some((cause) => cause.test(failure))
       this.#report("alarm without cause", alarmWithoutCause({ ...moment, alarms: unexplained }), name)
       // A scenario has exact times of its own.
       if (plan.scenario === undefined) this.#report("silent stall", silentStall(moment), name)
