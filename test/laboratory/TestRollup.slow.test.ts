@@ -1,6 +1,6 @@
 /** `lignum/testing`, beyond what `examples/testing` shows. */
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Clock, Effect, Fiber, Layer, Logger, Stream } from "effect"
+import { Cause, Clock, Effect, Fiber, Layer, Logger, References, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { join } from "node:path"
 import { hexToBytes, keccak256, stringToHex, toHex } from "viem"
@@ -15,13 +15,13 @@ const test = (name: string, body: (rollup: TestRollup["Service"]) => Generator, 
   it.effect(name, () => Effect.provide(Effect.flatMap(TestRollup, Effect.fnUntraced(body)), TestRollup.layer(options)))
 
 describe("a seed", () => {
-  /** Two provers' events and log, with their times. The machine stands still at the log's lines of these numbers. */
-  const run = (seed: string, stalls: ReadonlyArray<number> = []) => {
+  /** Two provers' events and log, with their times. With `stalls`, the machine stands still after each proof of a block. */
+  const run = (seed: string, stalls = false) => {
     const seen: Array<string> = []
-    let lines = 0
-    const logger = Logger.make(({ date, message }) => {
+    const logger = Logger.make(({ date, fiber, message }) => {
       // `TestClock` gives up waiting for fibers after a second.
-      if (stalls.includes(lines++)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_200)
+      const { subject } = fiber.getRef(References.CurrentLogAnnotations)
+      if (stalls && /^the proof of block \d$/.test(subject)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_200)
       if (!/TestClock|clock/.test(String(message))) seen.push(asText([date.getTime(), message]))
     })
     return Effect.gen(function*() {
@@ -49,7 +49,7 @@ describe("a seed", () => {
       const first = yield* run("one")
       assert.isAbove(first.events.length, 50)
       assert.isAbove(first.log.length, 15)
-      assert.deepStrictEqual(yield* run("one", [0, 5, 12]), first)
+      assert.deepStrictEqual(yield* run("one", true), first)
       assert.notDeepEqual((yield* run("two")).events, first.events)
     }))
 })
