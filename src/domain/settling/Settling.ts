@@ -10,7 +10,7 @@ import { type FirstSeen, firstSeen } from "../FirstSeen.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { Lead } from "../contracts/Lead.ts"
-import { hasFund } from "../contracts/MarketRules.ts"
+import { hasFund, rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind, startsInRun } from "./RaceOrder.ts"
 import { nextHold, type RaiseHold } from "./RaiseHold.ts"
@@ -72,6 +72,8 @@ export interface SettlingPolicy extends UpdatePolicy {
   /** This node's account. */
   readonly me: Address
   readonly parameters: ProtocolParameters
+  /** The rollup's blocks between two checkpoints. Default: 1. */
+  readonly checkpointInterval?: number | undefined
   /** An update that was possible for so long is sent at any size and price. A revert that was possible for so long is announced. */
   readonly patience: number
   /** The time by which the first goes earlier in a race than the second. Undefined for the usual one. */
@@ -175,11 +177,23 @@ const settlableSince = (before: SettlingMemory, { heaviest, now, rollup }: Settl
   return firstSeen(before.settlable, rollup.tip.hash, now - 1_000 * Math.max(waited, 0))
 }
 
+/**
+ * Whether a small update should go now. A checkpoint between two multiples says that no full update is near (CP-6), so
+ * the node waits only until the fund refunds any size (RW-11), and not for its whole patience after the checkpoint.
+ */
+const endsWithPause = ({ heaviest, rollup }: SettlingFacts, policy: SettlingPolicy): boolean => {
+  const { checkpointInterval = 1, parameters } = policy
+  const head = rollup.open.at(-1)?.checkpoint.number ?? 0
+  const isProven = heaviest.some(({ statement }) => statement.to.number === head)
+  const isRefunded = hasFund(parameters) && rollup.timestamp >= rollup.updatedAt + BigInt(rulesOf(parameters).updateInterval)
+  return head % checkpointInterval !== 0 && isProven && isRefunded
+}
+
 /** The largest update that the policy allows. In a led run, the rest of the run is a full update. */
 const planFor = (facts: SettlingFacts, policy: SettlingPolicy, overdue: boolean): Result.Result<UpdatePlan, NoUpdate> => {
   const { completeTo, heaviest, rollup: { lead, open, settled, tip } } = facts
   const rest = (lead?.lastBlock ?? Infinity) - tip.number
-  const { blocksPerUpdate, maxBlocks, maxHeaders } = policy
+  const { blocksPerUpdate, checkpointInterval = 1, maxBlocks, maxHeaders } = policy
   const sizes = { blocksPerUpdate: Math.min(blocksPerUpdate, rest), maxBlocks: Math.min(maxBlocks, rest), maxHeaders }
   // The first update ends at a multiple, regardless of the number of genesis. Otherwise every later one might miss the
   // checkpoints (ST-2).
@@ -187,10 +201,12 @@ const planFor = (facts: SettlingFacts, policy: SettlingPolicy, overdue: boolean)
   const checkpoints = open.map(({ checkpoint }) => checkpoint)
   // With one checkpoint for each update, a short update would make all later ones wait for a second checkpoint. So the
   // next one is short, too, if a fund refunds it.
-  const start = settled?.number ?? tip.number
+  const behind = settled?.number ?? tip.number
+  const start = behind - behind % checkpointInterval
   const isOnGrid = checkpoints.every(({ number }) => (number - start) % blocksPerUpdate === 0)
-  const realigns = lead === undefined && isOnGrid && hasFund(policy.parameters)
-  return planUpdate(tip, checkpoints, heaviest, sizes, overdue, completeTo, isFirst ? 0 : realigns ? start : tip.number)
+  const realigns = lead === undefined && (isOnGrid || start < behind) && hasFund(policy.parameters)
+  const takesAnySize = overdue || endsWithPause(facts, policy)
+  return planUpdate(tip, checkpoints, heaviest, sizes, takesAnySize, completeTo, isFirst ? 0 : realigns ? start : tip.number)
 }
 
 /** The reason to wait while only another prover may settle the next blocks. */

@@ -3,7 +3,8 @@
  *
  * Independent validators must sign the same header without talking to each other. A header that
  * depends on a clock, or on the moment at which a node was asked, differs between them. So every
- * input here is a final block of the source, or a final event of L1.
+ * input here is a final block of the source, or a final event of L1. A clock only proposes an early
+ * end, which L1 must confirm (`Pause.ts`).
  */
 import { Duration, Schema } from "effect"
 import { BlockNumber, cappedGas, cappedWei, ChainTotal, ProverGas, type ProverPrice, Wei } from "../Amount.ts"
@@ -20,6 +21,8 @@ export const Batch = Schema.Struct({
   height: Height,
   /** The height of its first block, if the chain has restarted there. Otherwise that follows the parent's last. */
   from: Schema.optionalKey(Height),
+  /** Set if the batch ends before these rules would end it. It then holds only while L1 has its checkpoint. */
+  isCut: Schema.optionalKey(Schema.Literal(true)),
   /** Prover fees and prover gas since genesis, as a checkpoint states them. */
   totals: Schema.Struct({ fees: ChainTotal, gas: ChainTotal })
 })

@@ -10,7 +10,11 @@
  * | not on L1          | after 30 seconds. If a late certificate brings it to L1, the store restores it |
  * | under a checkpoint | after L1 has reverted that checkpoint, and has finalized the revert            |
  * | settled            | never. The operators name a restart (`Restart.ts`)                             |
+ *
+ * L1 also outranks the rule that ends a batch: a checkpoint may end one early (`Pause.ts`). The store has such a cut
+ * only while L1 has that checkpoint.
  */
+import type { Checkpoint } from "../Checkpoint.ts"
 import { type Anchor, type Batch, type BatchRules, offerBlock, type OpenBatch } from "./Batch.ts"
 import type { Pace } from "./Offer.ts"
 import type { RestartPlan } from "./Restart.ts"
@@ -26,7 +30,9 @@ const times = {
   /** How long L1 gets to confirm a batch, and the node to agree with L1. */
   patience: 300_000,
   /** Between two requests to other validators, when no revert can bring L1 back to this validator's batches. */
-  search: 20_000
+  search: 20_000,
+  /** Between two searches for the same cut. The node may have lacked its last block. */
+  cut: 10_000
 }
 
 /** Whether the node has the stored batches. The validator signs only while it is in step. */
@@ -60,6 +66,8 @@ export interface Making {
   readonly confirmed: { readonly number: number; readonly at: number }
   /** Since when the store lacks L1's head, or when other validators were last asked for it. */
   readonly lostSince: number | undefined
+  /** The last checkpoint that was no cut of the node's blocks, and when that was found. */
+  readonly noCut: { readonly id: string; readonly at: number } | undefined
 }
 
 interface NodeNotes {
@@ -83,6 +91,10 @@ export interface LedgerFacts {
   /** How the totals of the settled batch are below L1's claims, if they are. */
   readonly shortfall: string | undefined
   readonly restart: RestartPlan
+  /** The first live checkpoint after the confirmed batch. */
+  readonly unmatched: Checkpoint | undefined
+  /** The number of the first stored cut whose checkpoint L1 has reverted, or has lost in a reorganisation. */
+  readonly looseCut: number | undefined
 }
 
 export interface Facts extends LedgerFacts {
@@ -100,6 +112,9 @@ export type Step =
   | { readonly _tag: "DropRestart"; readonly batch: number }
   /** Makes the restart's batch: for the first time, or to check the stored one. */
   | { readonly _tag: "Restart"; readonly anchor: Anchor; readonly height: number; readonly isNew: boolean }
+  | { readonly _tag: "DropCut"; readonly batch: number }
+  /** Finds out whether a checkpoint ends its batch early, and stores that batch if so. */
+  | { readonly _tag: "FollowCut"; readonly checkpoint: Checkpoint }
   /** L1 has another batch than the store. */
   | { readonly _tag: "Contradicted"; readonly reason: string }
   /** L1 can settle no further batch of this ledger. */
@@ -128,7 +143,8 @@ export const startMaking = (newest: Batch): Making => ({
   generation: 0,
   node: { finalHeight: 0, isFresh: false, highestRead: 0, comparedAt: -Infinity },
   confirmed: { number: -1, at: 0 },
-  lostSince: undefined
+  lostSince: undefined,
+  noCut: undefined
 })
 
 export const parentNumber = (work: Work): number => {
@@ -177,13 +193,29 @@ const computeAgain = (state: Making, facts: Facts): Decision => {
   return { state: { ...state, work, checkUpTo }, step: { _tag: "Forget" } }
 }
 
+/** A checkpoint may be a cut if the node's blocks give another batch with its number, or leave that batch open. */
+const possibleCut = ({ noCut, node, work }: Making, { now, standing, unmatched }: Facts): Step | undefined => {
+  if (unmatched === undefined || work._tag === "Restarting") return undefined
+  if (unmatched.id === noCut?.id && now < noCut.at + times.cut) return undefined
+  const isLeftOpen = work._tag === "Filling" && work.open?.last.height === node.finalHeight &&
+    unmatched.number === parentNumber(work) + 1
+  const isOther = unmatched.number === standing.contradicted
+  return isOther || (isLeftOpen && unmatched.number > standing.newest.header.number)
+    ? { _tag: "FollowCut", checkpoint: unmatched }
+    : undefined
+}
+
 /** What L1, the terms and the operator demand before any further block. */
-const obstacle = ({ work }: Making, facts: Facts): Step | undefined => {
-  const { hasNewTerms, restart, shortfall, standing, tip } = facts
+const obstacle = (state: Making, facts: Facts): Step | undefined => {
+  const { work } = state
+  const { hasNewTerms, looseCut, restart, shortfall, standing, tip } = facts
   const { contradicted = Infinity } = standing
   if (hasNewTerms) return { _tag: "ChangeTerms" }
   if (restart._tag === "Withdrawn") return { _tag: "DropRestart", batch: restart.batch }
   if (restart._tag === "Due") return { _tag: "Restart", anchor: restart.anchor, height: restart.height, isNew: true }
+  if (looseCut !== undefined) return { _tag: "DropCut", batch: looseCut }
+  const cut = possibleCut(state, facts)
+  if (cut !== undefined) return cut
   if (parentNumber(work) >= contradicted) {
     return { _tag: "Contradicted", reason: `L1 has a checkpoint of another batch ${contradicted}` }
   }
@@ -215,7 +247,8 @@ const workOn = ({ node, work }: Making, facts: Facts): Step => {
 export const nextStep = (before: Making, facts: Facts): Decision => {
   const { generation, now, pace, standing } = facts
   const step = obstacle(before, facts)
-  if (step !== undefined) return { state: step._tag === "ChangeTerms" ? before : outOfStep(before), step }
+  if (step?._tag === "ChangeTerms" || step?._tag === "FollowCut") return { state: before, step }
+  if (step !== undefined) return { state: outOfStep(before), step }
 
   // If a quorum's nodes had the same fault, only the missing proof shows it.
   const current = { ...before, generation }
@@ -282,6 +315,8 @@ export const dispute = (
   if (!facts.isRevertFinal) return { state, refusal: `${reason}, and L1's revert is not final yet` }
   return { state, refusal: facts.now < since + times.dispute ? reason : undefined }
 }
+
+export const afterNoCut = (state: Making, { id }: Checkpoint, at: number): Making => ({ ...state, noCut: { id, at } })
 
 export const afterFault = (state: Making): Making => withNode(state, { comparedAt: -Infinity })
 

@@ -6,7 +6,8 @@
  * without end. So the head decides: each number has one parent, and the numbers are few.
  *
  * With an interval of 2 and updates of 6 batches, the head 10 is the parent of 12, 14 and 16, and
- * 16 is that of 18, 20 and 22. To catch up to 20, a poster registers 16 and 20.
+ * 16 is that of 18, 20 and 22. To catch up to 20, a poster registers 16 and 20. Other numbers
+ * are offered only for blocks that are overdue (`Pause.ts`).
  */
 import { Schema } from "effect"
 import { ChainTotal } from "../Amount.ts"
@@ -14,6 +15,7 @@ import { Checkpoint, nextCheckpoint } from "../Checkpoint.ts"
 import { CheckpointId, HexBytes } from "../Hash.ts"
 import { ValidatorKey } from "../QuorumCertificate.ts"
 import type { Batch } from "./Batch.ts"
+import { Height } from "./SourceChain.ts"
 import { TermChanges } from "./Terms.ts"
 
 /** The most checkpoints in a row, and the most intervals that one of them covers. */
@@ -21,13 +23,21 @@ const most = { steps: 8, intervals: 32 }
 
 export const mostTaken = 1_024
 
+/** An early end of a batch: its number, and the height of its last block. */
+export const Cut = Schema.Struct({ number: Schema.Int, height: Height })
+export type Cut = typeof Cut.Type
+
 export const Offer = Schema.Struct({
   publicKey: ValidatorKey,
   /** L1's newest checkpoint, as the validator sees it. */
   head: CheckpointId,
-  checkpoints: Schema.Array(Checkpoint).check(Schema.isMaxLength(most.steps * most.intervals + 1)),
+  checkpoints: Schema.Array(Checkpoint).check(Schema.isMaxLength(most.steps * most.intervals + 3)),
   /** The number of its newest batch. */
   newest: Schema.optionalKey(Schema.Int),
+  /** The height of its node's newest final block. */
+  finalHeight: Schema.optionalKey(Height),
+  /** A cut after the head that it has signed. */
+  signedCut: Schema.optionalKey(Cut),
   /** The numbers after the head for which it has signed a batch that its chain has dropped (`Detour.ts`). */
   taken: Schema.optionalKey(Schema.Array(Schema.Int).check(Schema.isMaxLength(mostTaken))),
   /** The numbers after the head for which it has signed a batch that it no longer has, or that its node contradicts. */
@@ -59,11 +69,17 @@ const spanOf = ({ checkpointInterval: interval, maxBlocks }: Pace): number => {
   return interval * Math.max(1, Math.min(Math.floor(Math.min(maxBlocks, registryLimit) / interval), most.intervals))
 }
 
-/** The numbers of the batches that may get a checkpoint after the head's. */
-export const offeredNumbers = (pace: Pace, head: number): ReadonlyArray<number> => {
+/**
+ * The numbers of the batches that may get a checkpoint after the head's.
+ *
+ * @param overdue batches that need not wait for a multiple
+ */
+export const offeredNumbers = (pace: Pace, head: number, overdue: ReadonlyArray<number> = []): ReadonlyArray<number> => {
   const { checkpointInterval: interval } = pace
   const length = most.steps * spanOf(pace) / interval
-  return Array.from({ length }, (_, i) => interval * (Math.floor(head / interval) + 1 + i))
+  const multiples = Array.from({ length }, (_, i) => interval * (Math.floor(head / interval) + 1 + i))
+  const others = overdue.filter((number) => head < number && number < multiples.at(-1)!)
+  return [...new Set([...multiples, ...others])].sort((one, other) => one - other)
 }
 
 /** @param batches those of {@link offeredNumbers}, as far as they exist */

@@ -60,6 +60,10 @@ export const SourceRules = Schema.Struct({
   inbox: Schema.optionalKey(Schema.Boolean).annotateKey({
     description: "For `command`: each header gets the `inbox` that the command states. Default: false"
   }),
+  closeOnPause: Schema.optionalKey(Schema.Boolean).annotateKey({
+    description: "Whether validators close the open batch when the chain pauses. " +
+      "Default: true for a new rollup, and as before for a deployed one"
+  }),
   signalDelay: defaulting(FiniteDuration, usualSignalDelay).annotateKey({
     description: "The age of the provers' multiplier in a batch. Validators agree only on L1's final blocks"
   })

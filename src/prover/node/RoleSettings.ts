@@ -45,6 +45,7 @@ export const roleSettings = (
     Context.add(AuditorOptions, { ...usualClaims, claimAtLeast: settling.claimAtLeast ?? usualClaims.claimAtLeast }),
     Context.add(SettlerOptions, {
       ...settling,
+      checkpointInterval: rollup.checkpointInterval,
       scalesHeadStart: settling.headStart === undefined,
       parameters,
       ...gossip && { hasGossip: true },

@@ -14,7 +14,7 @@ import { expandPath } from "../../platform/config/TypedPath.ts"
 import { defaultsBeside, type Edition, withDefaults } from "./Defaults.ts"
 import { derivedFields } from "./DerivedSizes.ts"
 import { refuseDoubleRefund } from "./MarketChecks.ts"
-import { findStart, SourceSection } from "../sources/SourceSection.ts"
+import { findStart, SourceSection, usualClosing } from "../sources/SourceSection.ts"
 import { RollupFile, UpdateSize, Validator } from "./RollupFile.ts"
 
 /** The variable does not override the file, because a prover on the same machine may have set it for itself. */
@@ -63,7 +63,8 @@ const decodeWithSource = Effect.fnUntraced(function*(document: Document, node: s
   const reason = conflictWithSource(file)
   if (reason !== undefined) return yield* new ConfigurationUnusable({ path: document.name, reason })
   const start = yield* findStart(document, file.source, node)
-  return new RollupFile({ ...file, source: { ...file.source, start }, genesis: genesisBatch(start, file.price.floor).header })
+  const source = { ...yield* usualClosing(document.folder), ...file.source, start }
+  return new RollupFile({ ...file, source, genesis: genesisBatch(start, file.price.floor).header })
 })
 
 const decodeRollup = Effect.fnUntraced(function*(document: Document, node?: string) {

@@ -210,7 +210,7 @@ const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: strin
       reason: "a deployment has begun with another account, configuration, proving keys or version of lignum. Restore them to complete it"
     })
   }
-  const source = file.source?.start === undefined ? {} : { source: { start: file.source.start } }
+  const source = file.source?.start === undefined ? {} : { source: { ...Struct.pick(file.source, ["closeOnPause"]), start: file.source.start } }
   const measured = Struct.pick(rulesOf(file.parameters), ["refunds"])
   const sizes = file.settleWithin && Struct.pick(joinFileOf(rollup, plan.deployment), ["rollup", "settling"])
   const begun = { ...start, account, contracts, ...source, ...sizes, ...measured, ...markOf(options.defaults ?? 1) }

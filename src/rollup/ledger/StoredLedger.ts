@@ -4,7 +4,7 @@
  *
  * The rollup makes the blocks and keeps its state. What it stores of its state is written in the same transactions as the blocks.
  */
-import { Effect, type Layer, Semaphore, Stream, SubscriptionRef } from "effect"
+import { type Duration, Effect, type Layer, Semaphore, Stream, SubscriptionRef } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import { type BlockRef, hashingChange, type Header } from "../../domain/Block.ts"
@@ -41,6 +41,8 @@ export interface StoredLedgerOptions<State> {
   readonly tables: StateTables<State>
   /** Blocks from checkpoint to checkpoint. */
   readonly checkpointInterval: number
+  /** How long a block waits for the next multiple, until the newest block gets a checkpoint (CP-6). Default: for ever. */
+  readonly overdueAfter?: Duration.Input | undefined
   /**
    * The registry for which certificates are valid, with the present epoch of its validators (CP-3). Blocks are made before it is known,
    * checkpoints are not. Checkpoints for another registry are certified again. So are those for another epoch, when a reader asks for them.
@@ -155,15 +157,21 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
       yield* publish
     }))
 
-  /** The checkpoint that comes next, as soon as its block exists. Undefined if the chain was rebuilt meanwhile. */
+  /** The checkpoint that comes next, as soon as its block exists or is overdue. Undefined if the chain was rebuilt meanwhile. */
   const dueCheckpoint = Effect.fnUntraced(function*(domain: CertificateDomain, rebuilds: number) {
     const { floor, forgotten, newest } = yield* tables.newestCheckpoint(domain)
     if (forgotten > 0) yield* Effect.logWarning(`${forgotten} checkpoints were certified for another registry and are certified again`)
     const last = newest ?? genesisCheckpoint(genesis.ref, genesis.stateRoot)
     yield* SubscriptionRef.update(certified, ({ kept }) => ({ number: last.number, kept }))
     const tips = yield* tables.tipsRevertedTo(domain, last.id)
-    const number = nextCheckpointNumber(checkpointInterval, last.number, { floor, tips })
-    yield* news(made, { next: number, seen: rebuilds, vain: undefined })
+    const usual = nextCheckpointNumber(checkpointInterval, last.number, { floor, tips })
+    const untilBlock = (next: number) => news(made, { next, seen: rebuilds, vain: undefined })
+    // The registry may refuse a checkpoint of a block up to the floor, because it has reverted the same one.
+    yield* untilBlock(Math.min(Math.max(last.number, floor) + 1, usual))
+    yield* Effect.timeoutOption(untilBlock(usual), options.overdueAfter ?? Infinity)
+    const reached = yield* SubscriptionRef.get(made)
+    if (reached.kept.length > rebuilds) return undefined
+    const number = Math.min(reached.number, usual)
     const headers = yield* tables.headers(last.number + 1, number)
     const header = headers[headers.length - 1]
     return header?.number === number ? nextCheckpoint(last.id, header, addBlocks(last.totals, headers)) : undefined

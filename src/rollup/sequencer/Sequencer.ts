@@ -11,6 +11,7 @@ import { type NextHeader, nextHeader } from "../../domain/fees/NextHeader.ts"
 import { proverFee } from "../../domain/fees/ProverPrice.ts"
 import { type Bytes32, InboxHash, StateRoot, toHex32, TransactionsRoot } from "../../domain/Hash.ts"
 import { certifyDigest, quorumOf, type ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
+import { overdueAfter } from "../../domain/source/Pause.ts"
 import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { headerTime, inEverySlot } from "../ledger/Slots.ts"
@@ -60,7 +61,7 @@ export interface SequencerOptions<State, Input, E, R> extends StoredTypes<State,
    * Executes the next block. The inputs are those that no block has used up, in the order of their arrival. There may be none. If the block is
    * replaced after a revert on L1 (CP-4), its inputs are offered again.
    *
-   * Undefined makes no block in this slot. Provers settle only up to a checkpoint, so a rollup that pauses needs a `checkpointInterval` of 1.
+   * Undefined makes no block in this slot. The last blocks before a pause still get their checkpoint (CP-6).
    *
    * `cost` tells what the block costs the rollup on L1. The sequencer pays that, and the rollup charges it to its users.
    */
@@ -187,6 +188,7 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     tables: stored.tables,
     files: rollup.at("witnesses"),
     checkpointInterval: rollup.checkpointInterval,
+    overdueAfter: overdueAfter({ ...rollup.join.settling, ...rollup.join.rollup }),
     domain,
     certify,
     isProvable: options.isProvable ?? (yield* makeBlockCheck(rollup.keys))

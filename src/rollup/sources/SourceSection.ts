@@ -1,7 +1,7 @@
 /**
  * The section `source` of `rollup.json`, and the block of the source at which a rollup starts.
  */
-import { Clock, Duration, Effect, FileSystem, Schema } from "effect"
+import { Clock, Duration, Effect, FileSystem, Schema, Struct } from "effect"
 import { resolve } from "node:path"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { agreeOnInbox, Height, SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
@@ -44,7 +44,9 @@ export const SourceSection = Schema.Struct({
 export type SourceSection = typeof SourceSection.Type
 
 /** The part of `deployment.json` and `join.json` that fixes the start, because the chain's final block moves on. */
-export const KnownStart = Schema.Struct({ source: Schema.optionalKey(Schema.Struct({ start: SourceBlock })) })
+export const KnownStart = Schema.Struct({
+  source: Schema.optionalKey(Schema.Struct({ start: SourceBlock, closeOnPause: SourceRules.fields.closeOnPause }))
+})
 
 type Reading<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSystem>
 
@@ -61,6 +63,15 @@ export const readDeploymentRecord = Effect.fnUntraced(function*(folder: string, 
 export const knownStart = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<SourceBlock | undefined> {
   const record = yield* readDeploymentRecord(folder, isDeploying)
   return record && (yield* decodeDocument(KnownStart, record, "ignore")).source?.start
+})
+
+/** The default of `closeOnPause`. A deployed rollup keeps its way of cutting, and its join.json gets no further field. */
+export const usualClosing = Effect.fnUntraced(function*(folder: string): Reading<Pick<SourceRules, "closeOnPause">> {
+  const record = yield* readDeploymentRecord(folder, true)
+  const known = record && (yield* decodeDocument(KnownStart, record, "ignore")).source
+  if (known !== undefined) return Struct.pick(known, ["closeOnPause"])
+  const exists = (yield* FileSystem.FileSystem).exists(resolve(folder, "addresses.json"))
+  return (yield* Effect.orElseSucceed(exists, () => true)) ? {} : { closeOnPause: true }
 })
 
 const askForStart = (section: SourceSection, node: string) =>

@@ -21,6 +21,7 @@ import { behind, forked, isGone, type Source, type SourceFault } from "../source
 import type { KnownTerms } from "../terms/KnownTerms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { BlockReader } from "./BlockReader.ts"
+import type { CutReader } from "./CutReader.ts"
 import type { FinalSignal } from "./FinalSignal.ts"
 import type { L1Follower } from "./L1Follower.ts"
 import { LedgerReader, type ReaderParts } from "./LedgerReader.ts"
@@ -38,6 +39,7 @@ export interface MakerParts extends ReaderParts {
   readonly source: Source
   readonly store: BatchStore
   readonly signal: FinalSignal
+  readonly cuts: CutReader
   readonly follower: L1Follower
   readonly restart: Restart | undefined
   /** Tries to copy the batches up to L1's head from other validators. */
@@ -82,6 +84,11 @@ export class BatchMaker {
       yield* Effect.catch(this.#take(step, facts), (fault) => this.#recover(fault))
     }
   })
+
+  /** As the node told it last. */
+  get finalHeight(): number {
+    return this.#state.node.finalHeight
+  }
 
   /** Whether the node had the newest batch when it last answered, and L1 has reverted nothing since. */
   isInStepWith({ generation }: Rollup): boolean {
@@ -137,6 +144,10 @@ export class BatchMaker {
         return this.#changeTerms(facts)
       case "DropRestart":
         return this.#dropRestart(step)
+      case "DropCut":
+        return this.#dropCut(step)
+      case "FollowCut":
+        return this.#followCut(step)
       case "Restart":
         return this.#restart(step)
       case "Contradicted":
@@ -195,6 +206,24 @@ export class BatchMaker {
     yield* Effect.logWarning(
       `drops the restart at batch ${batch}: L1 has not confirmed it, and it no longer fits --restart-at or L1`
     )
+  })
+
+  readonly #dropCut = Effect.fnUntraced(function*(this: BatchMaker, { batch }: StepOf<"DropCut">): Doing {
+    yield* this.#parts.store.dropAfter(batch - 1)
+    if (Making.parentNumber(this.#state.work) >= batch) this.#goOnFromNewest()
+    yield* Effect.logInfo(`opens batch ${batch} again, because L1 no longer has the checkpoint that ended it`)
+  })
+
+  readonly #followCut = Effect.fnUntraced(function*(this: BatchMaker, { checkpoint }: StepOf<"FollowCut">): Doing {
+    const { cuts, follower, store } = this.#parts
+    // Noted first, so that a node that fails here does not keep the other steps from their turn.
+    this.#state = Making.afterNoCut(this.#state, checkpoint, yield* uptime)
+    const cut = yield* cuts.of(checkpoint)
+    if (cut === undefined) return
+    yield* store.put([cut])
+    yield* Effect.logInfo(`batch ${checkpoint.number} ends early with block ${cut.height}, as L1's checkpoint says`)
+    this.#state = Making.afterNewBatch(this.#state, cut, false)
+    yield* this.#endAlarms(headOf(yield* follower.present).number)
   })
 
   readonly #restart = Effect.fnUntraced(function*(this: BatchMaker, step: StepOf<"Restart">): Doing {

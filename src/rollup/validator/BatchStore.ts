@@ -40,6 +40,8 @@ const termChanges = column(TermChanges)
 const traces = column(SigningTrace)
 
 const isRestart = "json_extract(json, '$.from') NOTNULL"
+const isCut = "json_extract(json, '$.isCut') NOTNULL"
+const numberInJson = "json_extract(json, '$.header.number')"
 
 const tables = [
   "TABLE IF NOT EXISTS term_changes (id INTEGER PRIMARY KEY, json TEXT NOT NULL)",
@@ -50,7 +52,9 @@ const tables = [
   "TABLE IF NOT EXISTS last_signed (signatory TEXT PRIMARY KEY, number INTEGER)",
   "TABLE IF NOT EXISTS signing_trace (signatory TEXT PRIMARY KEY, json TEXT NOT NULL)",
   "INDEX IF NOT EXISTS checkpoint_number ON checkpoint (number)",
-  `INDEX IF NOT EXISTS batch_restart ON batch (number) WHERE ${isRestart}`
+  `INDEX IF NOT EXISTS batch_restart ON batch (number) WHERE ${isRestart}`,
+  `INDEX IF NOT EXISTS batch_cut ON batch (number) WHERE ${isCut}`,
+  `INDEX IF NOT EXISTS replaced_cut ON replaced (${numberInJson}) WHERE ${isCut}`
 ]
 
 /** Extends a table of an earlier release. */
@@ -201,6 +205,27 @@ export class BatchStore {
     return false
   })
 
+  /** The number of the first stored cut after a batch. */
+  cutAfter(after: number): Stored<number | undefined> {
+    const sql = this.#sql
+    const rows = sql<{ number: number }>`
+      SELECT number FROM batch WHERE ${sql.literal(isCut)} AND number > ${after} ORDER BY number LIMIT 1`
+    return Effect.map(rows, ([row]) => row?.number)
+  }
+
+  /** Keeps a cut outside of the ledger, so that a validator still knows after a restart what it has signed. */
+  keepAside(cut: Batch): Stored<unknown> {
+    return this.#sql`INSERT OR IGNORE INTO replaced VALUES (${cut.header.hash}, ${batches.encode(cut)})`
+  }
+
+  /** Newest first. */
+  cutsAsideAfter(after: number): Stored<ReadonlyArray<Batch>> {
+    const sql = this.#sql
+    const number = sql.literal(numberInJson)
+    return batches.read(sql`
+      SELECT json FROM replaced WHERE ${sql.literal(isCut)} AND ${number} > ${after} ORDER BY ${number} DESC`)
+  }
+
   fileOf(number: number): Stored<StoredWitness | undefined> {
     const rows: Rows = this.#sql`
       SELECT ifnull(file, gzip_file) AS json FROM batch WHERE number = ${number} AND ifnull(file, gzip_file) NOTNULL`
@@ -254,6 +279,11 @@ export class BatchStore {
 
   liveAt(number: number): Stored<Checkpoint | undefined> {
     const rows: Rows = this.#sql`SELECT json FROM checkpoint WHERE live AND number = ${number}`
+    return Effect.map(checkpoints.read(rows), ([live]) => live?.checkpoint)
+  }
+
+  liveAfter(number: number): Stored<Checkpoint | undefined> {
+    const rows: Rows = this.#sql`SELECT json FROM checkpoint WHERE live AND number > ${number} ORDER BY number LIMIT 1`
     return Effect.map(checkpoints.read(rows), ([live]) => live?.checkpoint)
   }
 

@@ -58,6 +58,8 @@ export class LedgerReader {
       standing,
       fixed,
       hasOtherTip: own !== settled,
+      unmatched: yield* store.liveAfter(standing.confirmed.header.number),
+      looseCut: yield* store.cutAfter(Math.max(numbers.tip, standing.confirmed.header.number)),
       shortfall: settled && (yield* this.#shortfallOf(settled, rollup)),
       restart: yield* this.#planRestart(rollup, fixed.header.number, nextOnL1(numbers))
     }

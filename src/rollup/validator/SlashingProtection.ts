@@ -14,6 +14,7 @@ import { keccak256, stringToHex } from "viem/utils"
 import { CertificateCheck, type Rollup } from "../../chains/l1/RollupView.ts"
 import { type Checkpoint, nextCheckpoint } from "../../domain/Checkpoint.ts"
 import type { ValidatorSet, verifyCertificate } from "../../domain/QuorumCertificate.ts"
+import type { Batch } from "../../domain/source/Batch.ts"
 import { mostTaken } from "../../domain/source/Offer.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
@@ -140,19 +141,20 @@ export class SlashingProtection {
     yield* store.noteSigned(this.#name, number, { signatures, ...this.#gap && { gap: this.#gap } })
   })
 
-  /** The numbers after a checkpoint for which this key is bound to another batch than the stored one. */
+  /** The numbers after a checkpoint for which this key is bound to another batch than the one that it has now. */
   readonly takenAfter = Effect.fnUntraced(function*(
     this: SlashingProtection,
     head: Checkpoint,
-    finalGeneration: number
+    finalGeneration: number,
+    batches: Pick<BatchStore, "at"> = this.#parts.store
   ): Step<ReadonlyArray<number>> {
-    const { sql, store } = this.#parts
+    const { sql } = this.#parts
     const rows = yield* sql<{ number: number; block: string }>`
       SELECT number, block FROM signed
       WHERE signatory = ${this.#name} AND number > ${head.number} AND generation >= ${finalGeneration}
       ORDER BY number LIMIT ${mostTaken}`
     const signed = new Map(rows.map(({ block, number }) => [number, block]))
-    const stored = (yield* store.at(...signed.keys())).map(({ header, totals }) => nextCheckpoint(head.id, header, totals))
+    const stored = (yield* batches.at(...signed.keys())).map(({ header, totals }) => nextCheckpoint(head.id, header, totals))
     return stored.filter((each) => blockOf(each) !== signed.get(each.number)).map(({ number }) => number)
   })
 
@@ -163,6 +165,13 @@ export class SlashingProtection {
       WHERE signatory = ${this.#name} AND number > ${head.number} AND generation >= ${finalGeneration}
       ORDER BY number LIMIT ${mostTaken}`
     return Effect.map(rows, (all) => all.map(({ number }) => number))
+  }
+
+  isBoundTo(head: Checkpoint, { header, totals }: Batch, finalGeneration: number): Effect.Effect<boolean, StoreFault> {
+    const rows = this.#parts.sql`
+      SELECT 1 FROM signed WHERE signatory = ${this.#name} AND number = ${header.number}
+      AND block = ${blockOf(nextCheckpoint(head.id, header, totals))} AND generation >= ${finalGeneration}`
+    return Effect.map(rows, (all) => all.length > 0)
   }
 
   #setsWithBit({ certificate: { signers } }: Certified): ReadonlyArray<ValidatorSet> {

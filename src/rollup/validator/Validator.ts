@@ -37,9 +37,11 @@ import { batchLedger } from "./BatchLedger.ts"
 import { BatchMaker, makingBatches } from "./BatchMaker.ts"
 import { BatchStore, type StoreFault } from "./BatchStore.ts"
 import { checkpointServers } from "./CheckpointServers.ts"
+import { CutReader } from "./CutReader.ts"
 import { FinalSignal, type SignalPort } from "./FinalSignal.ts"
 import { FinalTimes } from "./FinalTimes.ts"
 import { L1Follower } from "./L1Follower.ts"
+import { PauseWatch } from "./PauseWatch.ts"
 import { copyFromPeers } from "./PeerCopy.ts"
 import { Reporter } from "./Reporter.ts"
 import { type Refusal, Signer } from "./Signer.ts"
@@ -113,7 +115,7 @@ const make = Effect.fnUntraced(function*(
   const l1 = yield* L1
   const alarms = yield* Alarms
   const withHttp = Effect.provideService(HttpClient.HttpClient, yield* HttpClient.HttpClient)
-  const { kind, signalDelay, start } = join.source!
+  const { closeOnPause = false, kind, signalDelay, start } = join.source!
   const pace = { ...join.rollup, ...join.settling }
   const genesis = genesisBatch(start, join.rollup.price.floor)
   const peers = join.validators!.filter(({ publicKey }) => publicKey !== signing?.key.publicKey).map(({ url }) => url)
@@ -133,6 +135,8 @@ const make = Effect.fnUntraced(function*(
   const finalized = l1.finalized ?? Effect.map(Effect.suspend(() => signal.block("finalized")), ({ number }) => number)
   const finality = { finalized, generationAt: l1.generationAt }
   const follower = new L1Follower({ view: yield* RollupView, heard, finality, store, protection })
+  const finalSignal = new FinalSignal(signal, join.rollup.parameters, signalDelay)
+  const cuts = new CutReader({ rules: pace, source, store, signal: finalSignal })
   const maker = new BatchMaker({
     rules: pace,
     terms,
@@ -141,11 +145,20 @@ const make = Effect.fnUntraced(function*(
     follower,
     l1,
     restart,
-    signal: new FinalSignal(signal, join.rollup.parameters, signalDelay),
+    cuts,
+    signal: finalSignal,
     copyFromPeers: (rollup) => withHttp(copyFromPeers({ peers, source, store }, rollup))
   })
-  const signer = signing && protection &&
-    new Signer({ key: signing.key, pace, store, protection, maker, follower, l1, peers })
+  const shared = { store, maker, follower, peers }
+  const pause = signing && protection && new PauseWatch({
+    ...shared,
+    publicKey: signing.key.publicKey,
+    closesBatches: closeOnPause,
+    paceAfter: (checkpoint) => ({ ...join.settling, ...terms.after(checkpoint) }),
+    cuts,
+    protection
+  })
+  const signer = signing && protection && pause && new Signer({ ...shared, key: signing.key, pace, protection, pause, l1 })
   const { present } = follower
   const usualWait = (tip: number): number => {
     const { blockTime, checkpointInterval, parameters } = terms.after(tip)
@@ -162,6 +175,7 @@ const make = Effect.fnUntraced(function*(
     "batch-maker": isMirror ? Effect.andThen(learnTerms, maker.run()) : maker.run(),
     ...isMirror && { "terms-follower": Effect.forever(Effect.delay(learnTerms, "30 seconds")) },
     ...signer && { "detour-finder": withHttp(signer.findDetours()) },
+    ...pause && { "pause-watch": withHttp(pause.run()) },
     ...witnesses && { "witness-maker": witnesses.run() }
   })
 

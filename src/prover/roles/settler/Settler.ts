@@ -47,6 +47,8 @@ export interface SettlerOptions extends UpdatePolicy, OutboxOptions {
   readonly patience: Duration.Input
   /** The parameters that the contracts were deployed with. */
   readonly parameters: ProtocolParameters
+  /** The rollup's blocks between two checkpoints. With it, the last blocks before a pause settle sooner (CP-6). */
+  readonly checkpointInterval?: number
   /**
    * Whether to revert checkpoints that were not proven in time, at this node's own cost (CP-4).
    * @default true
@@ -136,6 +138,7 @@ const policyOf = Effect.fnUntraced(function*(options: SettlerOptions) {
     blocksPerUpdate: options.blocksPerUpdate,
     maxBlocks: Math.min(options.maxBlocks, maxLeaves),
     maxHeaders,
+    checkpointInterval: options.checkpointInterval,
     patience: Duration.toMillis(options.patience) + completionTime(options.blocksPerUpdate, usualTimes),
     headStart: hasUsualHeadStart ? undefined : Duration.toMillis(options.headStart ?? 0),
     scalesHeadStart: updateWork && options.scalesHeadStart === true,

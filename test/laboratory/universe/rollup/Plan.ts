@@ -68,6 +68,12 @@ export const Fault = Schema.Union([
 ])
 export type Fault = typeof Fault.Type
 
+/**
+ * What a sound chain does beside its usual pace. `pause` makes no blocks. `stall` makes them, but they become final only
+ * at its end, with their old times. `bursts` does that once a minute and a half. `double` has twice the gas.
+ */
+export const rhythms = ["pause", "stall", "bursts", "double"] as const
+
 export const RollupPlan = Schema.Struct({
   side: Schema.Literal("rollup"),
   seed: Schema.String,
@@ -82,6 +88,11 @@ export const RollupPlan = Schema.Struct({
   flags: Schema.Boolean,
   /** Whether a governor decides. Otherwise the validators do (CP-5). */
   governor: Schema.optionalKey(Schema.Boolean),
+  /** `source.closeOnPause`. */
+  closeOnPause: Schema.optionalKey(Schema.Boolean),
+  traffic: Schema.optionalKey(Schema.Array(Schema.Struct({ ...lasting, how: Schema.Literals(rhythms) }))),
+  /** The chain's last block comes before this second. */
+  endsAt: Schema.optionalKey(lasting.at),
   faults: Schema.Array(Fault)
 })
 export type RollupPlan = typeof RollupPlan.Type

@@ -1,0 +1,156 @@
+/**
+ * Notices final blocks that wait too long for a checkpoint, and says what the validator offers for them.
+ * `domain/source/Pause.ts` has the rule.
+ *
+ * Invariant: it changes no stored batch. A cut enters the ledger only through its checkpoint (`BatchMaker.ts`).
+ */
+import { Array, Effect } from "effect"
+import type { HttpClient } from "effect/http"
+import type { Rollup } from "../../chains/l1/RollupView.ts"
+import { headOf } from "../../chains/l1/view/Head.ts"
+import type { Batch } from "../../domain/source/Batch.ts"
+import type { Cut } from "../../domain/source/Offer.ts"
+import * as Pause from "../../domain/source/Pause.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
+import type { BatchMaker } from "./BatchMaker.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
+import type { CutFault, CutReader } from "./CutReader.ts"
+import type { L1Follower } from "./L1Follower.ts"
+import { askOffers } from "./PeerOffers.ts"
+import type { SlashingProtection } from "./SlashingProtection.ts"
+
+type Step<A, E = StoreFault> = Effect.fn.Return<A, E, HttpClient.HttpClient>
+
+export interface PauseParts {
+  readonly publicKey: string
+  /** `source.closeOnPause`. Without it, only closed batches get an early checkpoint. */
+  readonly closesBatches: boolean
+  readonly paceAfter: (checkpoint: number) => Pause.PlannedPace
+  readonly store: BatchStore
+  readonly maker: BatchMaker
+  readonly cuts: CutReader
+  readonly protection: SlashingProtection
+  readonly follower: L1Follower
+  /** The URLs of the other validators. */
+  readonly peers: ReadonlyArray<string>
+}
+
+export interface Extras {
+  /** Whether the newest closed batch may get a checkpoint, whatever its number. */
+  readonly isOverdue: boolean
+  /** It stands in the place of all stored batches from its number on. */
+  readonly cut: Batch | undefined
+  readonly position: Pause.Position
+}
+
+/** In milliseconds. A cut is computed again now and then, because its node may have had a fault. */
+const times = { look: 2_000, compute: 30_000 }
+
+const cutOf = ({ header: { number }, height }: Batch): Cut => ({ number, height })
+
+export class PauseWatch {
+  readonly #parts: PauseParts
+  #arrivals: ReadonlyArray<Pause.Arrival> = []
+  /** When a cut was due last. The validator may have signed one just before its start. */
+  #dueAt: number | undefined
+  /** Undefined until the first look. `overdueAfter` is the checkpoint after which blocks were overdue. */
+  #decided: { readonly cut: Batch | undefined; readonly overdueAfter?: number | undefined } | undefined
+  #computed: { readonly batch: Batch; readonly at: number } | undefined
+
+  constructor(parts: PauseParts) {
+    this.#parts = parts
+  }
+
+  /** Asks neither the node nor other validators. */
+  readonly extras = Effect.fnUntraced(function*(this: PauseWatch, rollup: Rollup): Effect.fn.Return<Extras, StoreFault> {
+    const signed = yield* this.#signedCut(rollup)
+    const cut = this.#decided === undefined ? signed : this.#decided.cut
+    const isOverdue = this.#decided?.overdueAfter === headOf(rollup).number
+    const position = { finalHeight: this.#parts.maker.finalHeight, ...signed && { signedCut: cutOf(signed) } }
+    return { isOverdue, position, cut: cut && (yield* this.#fits(cut, rollup)) ? cut : undefined }
+  })
+
+  run(): Effect.Effect<never, StoreFault, HttpClient.HttpClient> {
+    return Effect.forever(Effect.delay(Effect.suspend(() => this.#look()), times.look))
+  }
+
+  readonly #look = Effect.fnUntraced(function*(this: PauseWatch): Step<void> {
+    const { closesBatches, follower, maker, paceAfter, store } = this.#parts
+    const rollup = yield* follower.present
+    if (!maker.isInStepWith(rollup)) return
+    const now = yield* uptime
+    const head = headOf(rollup).number
+    const pace = paceAfter(head)
+    const { newest } = store.standing
+    const final = maker.finalHeight
+    const usual = newest.header.number - newest.header.number % pace.checkpointInterval
+    const [covered = newest] = yield* store.at(Math.max(head, usual))
+    const overdueAt = now - Pause.overdueAfter(pace)
+    this.#arrivals = Pause.noteArrival(this.#arrivals, { covered: covered.height, final }, now, overdueAt)
+    const isOverdue = (this.#arrivals[0]?.at ?? now) <= overdueAt
+    const isPaused = (this.#arrivals.at(-1)?.at ?? -Infinity) <= now - Pause.pausedAfter(pace)
+
+    const isOpen = final > newest.height
+    const last = newest.header.number + (isOpen ? 1 : 0)
+    const due = isOverdue && isPaused && isOpen ? { number: last, height: final } : undefined
+    if (due !== undefined || this.#dueAt === undefined) this.#dueAt = now
+    const wasDue = now < this.#dueAt + Pause.cutStandsFor
+    const mayCut = closesBatches && last > head && (isPaused || wasDue)
+    const chosen = mayCut ? yield* this.#choose(rollup, { due, last, wasDue }) : undefined
+    // A node that fails for a moment withdraws nothing, and the batch maker reports it.
+    const cut = chosen && (yield* Effect.orElseSucceed(this.#compute(chosen, rollup), () => this.#decided?.cut))
+    this.#decided = { cut, overdueAfter: isOverdue ? head : undefined }
+  })
+
+  readonly #choose = Effect.fnUntraced(function*(
+    this: PauseWatch,
+    rollup: Rollup,
+    facts: Pick<Pause.CutFacts, "due" | "last" | "wasDue">
+  ): Step<Cut | undefined> {
+    const { peers, publicKey } = this.#parts
+    const keys: ReadonlyArray<string> = rollup.validators.at(-1)!.publicKeys
+    const working = (yield* askOffers(peers)).filter((offer) => {
+      const isOther = offer.publicKey !== publicKey && keys.includes(offer.publicKey)
+      return isOther && offer.head === headOf(rollup).id && offer.trouble === undefined
+    })
+    const others = Array.dedupeWith(working, (one, other) => one.publicKey === other.publicKey)
+    const { position: own } = yield* this.extras(rollup)
+    return Pause.chooseCut({ ...facts, others, own, seats: keys.length })
+  })
+
+  readonly #compute = Effect.fnUntraced(function*(
+    this: PauseWatch,
+    cut: Cut,
+    rollup: Rollup
+  ): Step<Batch | undefined, CutFault> {
+    const now = yield* uptime
+    const known = this.#computed
+    const isSame = known?.batch.header.number === cut.number && known.batch.height === cut.height
+    if (isSame && now < known.at + times.compute && (yield* this.#fits(known.batch, rollup))) return known.batch
+    const batch = yield* this.#parts.cuts.at(cut)
+    this.#computed = batch && { batch, at: now }
+    if (batch !== undefined && !isSame) {
+      yield* Effect.logInfo(`the chain has paused, so it proposes to end batch ${cut.number} with block ${cut.height}`)
+    }
+    return batch
+  })
+
+  /** Whether a cut continues the stored batches, and still needs a checkpoint. */
+  #fits({ header: { number, parentHash } }: Batch, rollup: Rollup): Effect.Effect<boolean, StoreFault> {
+    if (number <= headOf(rollup).number) return Effect.succeed(false)
+    return Effect.map(this.#parts.store.at(number - 1), ([parent]) => parent?.header.hash === parentHash)
+  }
+
+  /** The newest cut that the signing record binds this validator to. */
+  readonly #signedCut = Effect.fnUntraced(function*(
+    this: PauseWatch,
+    rollup: Rollup
+  ): Effect.fn.Return<Batch | undefined, StoreFault> {
+    const { follower, protection, store } = this.#parts
+    const head = headOf(rollup)
+    for (const cut of yield* store.cutsAsideAfter(head.number)) {
+      if ((yield* protection.isBoundTo(head, cut, follower.finalGeneration)) && (yield* this.#fits(cut, rollup))) return cut
+    }
+    return undefined
+  })
+}

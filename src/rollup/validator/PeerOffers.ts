@@ -1,0 +1,16 @@
+/**
+ * Asks other validators for their offers.
+ */
+import { Effect } from "effect"
+import type { HttpClient } from "effect/http"
+import { askJson } from "../../chains/ledger/RemoteLedger.ts"
+import { Offer } from "../../domain/source/Offer.ts"
+
+/** Leaves out those that give no answer in time. */
+export const askOffers = (
+  urls: ReadonlyArray<string>
+): Effect.Effect<ReadonlyArray<Offer>, never, HttpClient.HttpClient> => {
+  const ask = (url: string) => Effect.timeout(askJson(url, "offer", Offer), "5 seconds")
+  const offerOf = (url: string) => Effect.orElseSucceed(Effect.map(ask(url), (offer) => [offer]), () => [])
+  return Effect.map(Effect.forEach(urls, offerOf, { concurrency: "unbounded" }), (offers) => offers.flat())
+}
