@@ -185,8 +185,8 @@ const endsWithPause = ({ heaviest, rollup }: SettlingFacts, policy: SettlingPoli
   const { checkpointInterval = 1, parameters } = policy
   const head = rollup.open.at(-1)?.checkpoint.number ?? 0
   const isProven = heaviest.some(({ statement }) => statement.to.number === head)
-  const isRefunded = hasFund(parameters) && rollup.timestamp >= rollup.updatedAt + BigInt(rulesOf(parameters).updateInterval)
-  return head % checkpointInterval !== 0 && isProven && isRefunded
+  if (head % checkpointInterval === 0 || !isProven || !hasFund(parameters)) return false
+  return rollup.timestamp >= rollup.updatedAt + BigInt(rulesOf(parameters).updateInterval)
 }
 
 /** The largest update that the policy allows. In a led run, the rest of the run is a full update. */

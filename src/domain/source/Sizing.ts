@@ -9,10 +9,12 @@
  * and takes a worker up to 12 minutes. For a wait of an hour, an update of 64 such batches is too slow. It gets
  * 64 batches of 36 seconds, which costs less than 32 of 40.
  */
+import { Duration } from "effect"
 import type { SystemLimits } from "../BuiltInSystems.ts"
-import { leadTimeFor, sizeWithin, type UpdateSize } from "../fees/MarketSizing.ts"
+import { leadTimeFor, patienceFor, sizeWithin, type UpdateSize } from "../fees/MarketSizing.ts"
 import { gasOfUpdate, postingGas, type UpdateGas, worstShape } from "../fees/ReceiptGas.ts"
 import { day } from "../SpanText.ts"
+import { overdueAfter, pausedAfter } from "./Pause.ts"
 import { type BatchPace, batchPace, type BatchSize, meanGas, timesTraffic, type Traffic } from "./Traffic.ts"
 
 /** What one worker of a proof system does. */
@@ -62,6 +64,8 @@ export interface Forecast {
   /** From an update's last block until L1 has the update, and from its first block. Infinite if updates fall behind. */
   readonly delay: number
   readonly wait: number
+  /** The same for a block of a small update, before or after a pause. That update waits for the full refund (RW-11). */
+  readonly pauseWait: number
   /** Of all provers together. */
   readonly workers: number
   readonly updatesADay: number
@@ -113,6 +117,12 @@ const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes,
   const delay = keepsUp ? Math.max(proofs, checkpointTime) + sending : Infinity
   const work = (provingTime(speed, batch.gas) + mergeTime) / batch.time + speed.encodeTime / (joined * usualSpan)
 
+  // An earlier update may be on its way when the checkpoint comes, and the wait for the refund then begins anew.
+  const pace = { blockTime: Duration.millis(sizes.blockTime), blocksPerUpdate, checkpointInterval }
+  const untilCheckpoint = Math.max(overdueAfter(pace), sizes.blockTime + pausedAfter(pace))
+  const wait = usualSpan + shape.headers * batch.time + delay
+  const pauseWait = untilCheckpoint + delay + patienceFor(blocksPerUpdate, sizes.blockTime) + timeOf(1)
+
   const updatesADay = day / (joined * usualSpan)
   const updateGas = Number(gasOfUpdate(gas, { ...shape, blocks: 0, checkpoints: 0 }) + postingGas.deposit)
   const checkpointGas = Number(postingGas.checkpoint + postingGas.payment + gas.checkpoint)
@@ -121,7 +131,8 @@ const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes,
     updateTime: timeOf(most),
     updateSpan: most * usualSpan,
     delay,
-    wait: usualSpan + shape.headers * batch.time + delay,
+    wait,
+    pauseWait: Math.max(wait, pauseWait),
     workers: Math.max(Math.ceil(proofsOfEach * work / workerLoad), 1),
     updatesADay,
     gasADay: updatesADay * updateGas + day / batch.time * (Number(gas.block) + checkpointGas / checkpointInterval)
@@ -190,8 +201,10 @@ function* candidates(workload: Workload, wanted: number, stated: Partial<Sizes>)
       // Further checkpoints within an update would cost gas, and settle nothing sooner.
       const checkpointInterval = stated.checkpointInterval ?? Math.min(settling.blocksPerUpdate, workload.system.maxBlocks)
       const sizes = { ...size, settling, checkpointInterval }
-      const wait = Math.max(forecastAt(workload, sizes, slowPace).wait, forecastAt(workload, sizes, busyPace).wait)
-      yield { sizes, wait: wait / plannedPart, gasADay: forecastAt(workload, sizes, pace).gasADay }
+      // The alarm comes at twice the wanted wait.
+      const least = ({ pauseWait, wait }: Forecast): number => Math.max(wait / plannedPart, pauseWait / 2)
+      const wait = Math.max(least(forecastAt(workload, sizes, slowPace)), least(forecastAt(workload, sizes, busyPace)))
+      yield { sizes, wait, gasADay: forecastAt(workload, sizes, pace).gasADay }
     }
   }
 }

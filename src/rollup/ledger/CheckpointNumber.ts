@@ -8,6 +8,8 @@ export interface Reverts {
   readonly tips: ReadonlyArray<number>
   /** The newest revert's tip or, if later, the last block that the registry refuses as that checkpoint's child. */
   readonly floor: number
+  /** Blocks that the registry refuses as that checkpoint's child. After a pause, they need be no multiples (CP-6). */
+  readonly refused?: ReadonlyArray<number>
 }
 
 /**
@@ -17,11 +19,13 @@ export interface Reverts {
  *
  * @param newest the block of the newest checkpoint
  */
-export const nextCheckpointNumber = (interval: number, newest: number, { floor, tips }: Reverts): number => {
+export const nextCheckpointNumber = (interval: number, newest: number, { floor, refused = [], tips }: Reverts): number => {
   const multipleAfter = (block: number) => interval * (Math.floor(block / interval) + 1)
   const tip = tips.at(-1)
   if (tip === undefined) return multipleAfter(newest)
   if (floor <= tip || interval === 1) return multipleAfter(floor)
   const otherAfter = (block: number) => block + ((block + 1) % interval === 0 ? 2 : 1)
-  return tips.reduce((chosen, each) => otherAfter(Math.max(chosen, each)), newest)
+  let next = tips.reduce((chosen, each) => otherAfter(Math.max(chosen, each)), newest)
+  while (refused.includes(next)) next = otherAfter(next)
+  return next
 }

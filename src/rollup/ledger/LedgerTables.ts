@@ -119,6 +119,8 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
   const headerAt = (number: number) => Effect.map(headers(number, number), ([header]) => header)
 
   yield* Migrator.make({})({ loader: migrations, table: "ledger_migrations" }).pipe(Effect.mapError(damaged))
+  // No migration, so that an earlier release still opens the file.
+  yield* Effect.mapError(sql`CREATE TABLE IF NOT EXISTS refused (head TEXT NOT NULL, number INTEGER NOT NULL)`, damaged)
   const oldest = sql<{ header: string }>`SELECT header FROM block ORDER BY number LIMIT 1`
   const [first] = yield* Effect.mapError(Effect.flatMap(oldest, headersOf), damaged)
   if (first === undefined) yield* Effect.mapError(insertBlock({ header: genesis, data: null }), damaged)
@@ -213,6 +215,7 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
         // The registry refuses the first reverted checkpoint for ever. If its block stays, the next checkpoint must be of a later one.
         const ended = yield* sql<{ number: number }>`DELETE FROM checkpoint WHERE number > ${tip.number} RETURNING number`
         const first = Math.min(...ended.map(({ number }) => number))
+        if (first < from) yield* sql`INSERT INTO refused VALUES (${head}, ${first})`
         const last = yield* lastRebuild(domain, generation)
         const floor = Math.max(tip.number, last?.head === head ? last.floor : 0, first < from ? first : 0)
 
@@ -249,6 +252,12 @@ export const openLedgerTables = Effect.fnUntraced(function*(genesis: Header) {
         sql<{ tip: number; floor: number }>`SELECT tip, floor FROM rebuild WHERE domain LIKE ${anyEpoch(domain)} AND head = ${head} ORDER BY sequence`,
         (rows) => rows.filter(({ floor, tip }, i) => floor > tip || i === rows.length - 1).map(({ tip }) => tip)
       ),
+
+    /** The blocks whose checkpoints L1 has reverted as children of a head, and refuses for ever. */
+    refusedAfter: (head: CheckpointId) => {
+      const rows = sql<{ number: number }>`SELECT number FROM refused WHERE head = ${head}`
+      return Effect.map(rows, (all) => all.map(({ number }) => number))
+    },
 
     putCheckpoint: (domain: CertificateDomain, certified: CertifiedCheckpoint) =>
       sql`INSERT INTO checkpoint ${sql.insert({ number: certified.checkpoint.number, certified: certifiedJson.encode(certified), domain: domainKey(domain) })}`,

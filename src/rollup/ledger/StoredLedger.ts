@@ -164,7 +164,7 @@ export const openLedger = Effect.fnUntraced(function*<State>(options: StoredLedg
     const last = newest ?? genesisCheckpoint(genesis.ref, genesis.stateRoot)
     yield* SubscriptionRef.update(certified, ({ kept }) => ({ number: last.number, kept }))
     const tips = yield* tables.tipsRevertedTo(domain, last.id)
-    const usual = nextCheckpointNumber(checkpointInterval, last.number, { floor, tips })
+    const usual = nextCheckpointNumber(checkpointInterval, last.number, { floor, tips, refused: yield* tables.refusedAfter(last.id) })
     const untilBlock = (next: number) => news(made, { next, seen: rebuilds, vain: undefined })
     // The registry may refuse a checkpoint of a block up to the floor, because it has reverted the same one.
     yield* untilBlock(Math.min(Math.max(last.number, floor) + 1, usual))

@@ -33,11 +33,14 @@ const wordsFor = ({ _tag, parties }: Fault, poster: Party): RegExp | undefined =
 }
 
 /** @param since the second of L1's last new checkpoint, or of the team's last procedure */
-export const unnamedCause = ({ journal: { now }, plan }: World, poster: Party, since: number): string | undefined => {
+export const unnamedCause = ({ journal: { now }, plan, source }: World, poster: Party, since: number): string | undefined => {
+  // Without final blocks, no checkpoint is due.
+  const quiet = (plan.traffic ?? []).filter(({ at, how }) => at <= now && (how === "pause" || how === "stall"))
+  const busySince = source.hasEnded ? Infinity : Math.max(0, ...quiet.map(endOf))
   const faults = plan.faults.filter((fault) => fault.at <= now && (lingers(fault) || now < endOf(fault) + patience))
   // A node that stands still looks like a chain without users, which gets its warning after 15 minutes.
   const due = faults.some(({ _tag, how }) => _tag === "Source" && how === "frozen") ? 900 + patience : plan.checkpointInterval * blockTime + patience
-  if (now < Math.max(since, poster.runsSince) + due) return undefined
+  if (now < Math.max(since, busySince, poster.runsSince) + due) return undefined
   const { alarms } = poster
   const messages = alarms.map(({ message }) => message).join("; ")
   const isNamed = namedValidators(alarms, new Set(faults.flatMap(({ parties = [] }) => parties))).length > 0 ||

@@ -3,7 +3,7 @@ import { Array, Struct } from "effect"
 import { type SeededRandom, seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
 import { endOf, providerFaults } from "../Plan.ts"
 import { eventFor, pick, someOf } from "../RandomPlan.ts"
-import { type Fault, folderFiles, forgeries, joinFields, posterNames, proverNames, type RollupPlan, sourceFaults, validatorNames } from "./Plan.ts"
+import { type Fault, folderFiles, forgeries, joinFields, posterNames, proverNames, rhythms, type RollupPlan, sourceFaults, validatorNames } from "./Plan.ts"
 
 /** Faults begin within so many seconds. */
 const faultyTime = 480
@@ -86,6 +86,23 @@ const isUnopposedLie = (lie: Fault, faults: ReadonlyArray<Fault>, providers: num
       other.at <= endOf(lie) && endOf(other) + 300 >= lie.at
     ))
 
+/** After these, the rollup may need a revert or a restart, and both need a further block. */
+const needsBlocks = ({ _tag, how }: Fault): boolean => {
+  return ["Rollback", "Folder", "OtherFile", "Theft", "LateTerms"].includes(_tag) || /^(forked|wrong)/.test(how)
+}
+
+/** A quarter of the chains keep their pace. Most stalls end at about the time at which validators propose a cut. */
+const randomTraffic = (seed: number, { checkpointInterval, faults }: RollupPlan): Partial<RollupPlan> => {
+  const random = seededRandom("traffic", seed)
+  if (random.chance(1, 4)) return {}
+  const lasts = () => random.chance(2, 3) ? 60 * checkpointInterval + random.integer(80) : random.integer(420)
+  const phase = () => ({ at: random.integer(faultyTime), lasts: lasts(), how: pick(random, rhythms) })
+  const traffic = Array.makeBy(1 + random.integer(4), phase)
+  if (random.chance(1, 4)) return { closeOnPause: true, traffic, faults: [], endsAt: 600 + random.integer(300) }
+  const ends = random.chance(1, 2) && !faults.some(needsBlocks)
+  return { closeOnPause: ends || random.chance(4, 5), traffic, ...ends && { endsAt: 60 + random.integer(faultyTime) } }
+}
+
 export const rollupPlanOf = (seed: number): RollupPlan => {
   const random = seededRandom("rollup", seed)
   const providers = pick(random, [1, 2, 3])
@@ -93,7 +110,7 @@ export const rollupPlanOf = (seed: number): RollupPlan => {
   const count = pick(random, [2, 4, 8, 16])
   const faults = kinds.length === 0 ? [] : Array.makeBy(count, () => randomFault(random, pick(random, kinds), providers))
   const isRepeat = (fault) => single.includes(fault._tag) && fault !== faults.find(({ _tag }) => _tag === fault._tag)
-  return {
+  const plan: RollupPlan = {
     side: "rollup",
     seed: String(seed),
     providers,
@@ -106,4 +123,5 @@ export const rollupPlanOf = (seed: number): RollupPlan => {
       .filter((fault) => !isRepeat(fault) && !isUnopposedLie(fault, faults, providers))
       .sort((one, other) => one.at - other.at)
   }
+  return { ...plan, ...randomTraffic(seed, plan) }
 }

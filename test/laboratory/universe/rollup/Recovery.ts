@@ -6,6 +6,7 @@ import { sleepUntil } from "../Faults.ts"
 import { endOf } from "../Plan.ts"
 import { feesPaidIn } from "./Signatures.ts"
 import type { Parties, Team } from "./Team.ts"
+import { settledHeight } from "./Waits.ts"
 import { finalityTime, headIn, proofDeadline, type World } from "./World.ts"
 
 /** The seconds within which all is well again. */
@@ -25,14 +26,16 @@ const skippedFees = (blocks): bigint =>
     })
   )
 
-const openAfterSettling = Effect.fnUntraced(function*(blocks, { posters, validators }) {
+const openAfterSettling = Effect.fnUntraced(function*(blocks, { posters, source, validators }) {
   const head = headIn(blocks)
   const paid = feesPaidIn(blocks)
   const due = head.totalProverFees - skippedFees(blocks)
   const open = paid === due ? [] : [`the posters have paid ${paid} wei for fees of ${due}`]
   for (const { alarms, name, runsSince } of [...validators, ...posters]) {
     if (runsSince === Infinity) open.push(`${name} does not run`)
-    open.push(...alarms.map(({ message }) => `${name} says: ${message}`))
+    // The operators of a chain that has ended are told that it brings nothing new.
+    const unexplained = alarms.filter(({ cause }) => !source.hasEnded || !["SourceIdle", "CheckpointsStalled"].includes(cause._tag))
+    open.push(...unexplained.map(({ message }) => `${name} says: ${message}`))
   }
   for (const validator of validators) {
     const header = yield* validator.headerOf(head.number)
@@ -44,21 +47,20 @@ const openAfterSettling = Effect.fnUntraced(function*(blocks, { posters, validat
 export const expectRecovery = Effect.fnUntraced(function*(world: World, parties: Parties, team: Team) {
   const { journal, l1, plan, source } = world
   const { posters, provers } = parties
-  const end = Math.max(240, ...plan.faults.map(endOf))
+  const end = Math.max(240, plan.endsAt ?? 0, ...[...plan.faults, ...plan.traffic ?? []].map(endOf))
   // The chain carries out a rollback with its next block.
   yield* sleepUntil(world, end + 15)
-  const faultsEnded = source.blocks.length
+  const faultsEnded = source.blocks.length - (source.hasEnded ? 1 : 0)
   const validators = parties.validators.filter(({ isWanted }) => isWanted)
   const report = (defect) => Effect.sync(() => journal.violate("defect", defect.stack))
   yield* Effect.forkScoped(Effect.catchDefect(team.run(), report))
 
   const look = Effect.fnUntraced(function*(blocks) {
     const { tip } = blocks.at(-1).state
-    const header = provers.map(({ proven }) => proven.get(tip.hash)).find(Boolean)
-    const height = header === undefined ? -1 : source.heightOf(header)
+    const height = settledHeight(world, provers, tip)
     const goal = Math.max(faultsEnded, team.doneAt)
     if (height >= goal) {
-      return { invariant: "agreement", open: yield* openAfterSettling(blocks, { posters, validators }) }
+      return { invariant: "agreement", open: yield* openAfterSettling(blocks, { posters, source, validators }) }
     }
     const settled = height < 0 ? `no true batch after batch ${tip.number}` : `block ${height}`
     const wanted = goal === Infinity ? "a procedure does not end" : `faults and procedures ended at block ${goal}`

@@ -11,9 +11,10 @@ import { PosterParty } from "./PosterParty.ts"
 import { ProverParty } from "./ProverParty.ts"
 import { expectRecovery } from "./Recovery.ts"
 import { Signatures } from "./Signatures.ts"
-import { Team } from "./Team.ts"
+import { type Parties, Team } from "./Team.ts"
 import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
 import { watchRollup } from "./Watching.ts"
+import { lateBlock } from "./Waits.ts"
 import { openWorld, seats, type World } from "./World.ts"
 
 /** A run is shorter than a day. Each poster counts its own payments, from the moment that it has a limit. */
@@ -29,7 +30,7 @@ const beyondLimit = ({ signed }: World, blocks): string | undefined => {
 }
 
 /** Returns the checks that follow each L1 block. */
-const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: Signatures, team: Team) => {
+const monitor = (world: World, { posters, provers }: Parties, signatures: Signatures, team: Team) => {
   const { journal, l1, plan } = world
   const report = (invariant: Invariant, found: string | undefined) => found && journal.violate(invariant, found)
   const firstFault = Math.min(...plan.faults.map(({ at }) => at))
@@ -47,6 +48,7 @@ const monitor = (world: World, posters: ReadonlyArray<PosterParty>, signatures: 
     if (headId !== head.id) head = { id: headId, since: journal.now }
     report("money", lostMoney(blocks))
     report("once", doneTwice(blocks) ?? signatures.overpaid(blocks))
+    if (journal.now < firstFault) report("calm", lateBlock(world, provers, blocks.at(-1).state.tip))
     report("limits", beyondLimit(world, blocks))
     for (const poster of posters) {
       const unnamed = unnamedCause(world, poster, Math.max(head.since, team.actedAt))
@@ -72,7 +74,7 @@ export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal:
   const parties = [...validators, ...posters, ...provers]
 
   const team = new Team(world, { posters, provers, validators }, signatures)
-  const check = monitor(world, posters, signatures, team)
+  const check = monitor(world, { posters, provers, validators }, signatures, team)
   const life = Effect.all([
     // Processes do not start in step.
     Effect.forEach(parties, (party) => Effect.delay(party.restart(), 700)),

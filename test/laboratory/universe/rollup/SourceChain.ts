@@ -11,7 +11,13 @@ import { endOf, isActive } from "../Plan.ts"
 import { type Fault, faultsAt, type PartyName, type RollupPlan } from "./Plan.ts"
 
 /** Seconds between the chain's blocks. */
-const pace = 10
+export const pace = 10
+
+/** Seconds between two bursts of final blocks. */
+const burstTime = 90
+
+/** The gas of the blocks repeats. Now and then, a batch is full before its time. */
+export const usualGas = [0, 1, 2, 3, 4, 5, 6].map((step) => step * 1_600)
 
 /** A pruned node keeps so many blocks. */
 const keptBlocks = 3
@@ -23,6 +29,8 @@ const witnessOf = (blocks: ReadonlyArray<SourceBlock>): string => blocks.map(({ 
 export class SourceChain {
   /** The chain as consensus has it now. A block's height is its place. */
   blocks: ReadonlyArray<SourceBlock>
+  /** The second at which each block became final. The newest ones may not be final yet. */
+  finalAt: ReadonlyArray<number> = [0]
   readonly #plan: RollupPlan
   readonly #journal: Journal
   /** The valid blocks of all forks, by their hashes. */
@@ -39,28 +47,44 @@ export class SourceChain {
 
   readonly run: Effect.Effect<never> = Effect.forever(Effect.delay(Effect.sync(() => this.#grow()), 1_000 * pace))
 
+  #is(how: string): boolean {
+    return (this.#plan.traffic ?? []).some((each) => each.how === how && isActive(each, this.#journal.now))
+  }
+
+  get hasEnded(): boolean {
+    return this.#journal.now >= (this.#plan.endsAt ?? Infinity)
+  }
+
   #grow(): void {
     const { now } = this.#journal
     for (const fault of faultsAt(this.#plan, "Source").filter((each) => isActive(each, now))) {
-      const had = this.#strayed.get(fault) ?? this.blocks
+      const had = this.#strayed.get(fault) ?? this.#final
       if (fault.how === "frozen") this.#strayed.set(fault, had)
       if (fault.how === "forked") this.#strayed.set(fault, this.#extend(had, `fork at ${fault.at}`, true))
     }
     const rollbacks = faultsAt(this.#plan, "Rollback")
     for (const { at } of rollbacks.filter((fault) => now - pace < endOf(fault) && endOf(fault) <= now)) {
       this.blocks = this.blocks.filter(({ height, timestamp }) => height === 0 || timestamp - this.blocks[0].timestamp < at)
+      this.finalAt = this.finalAt.slice(0, this.blocks.length)
       this.#journal.write("CHAIN", `rolls back to block ${this.blocks.length - 1}`)
     }
     this.blocks = this.#extend(this.blocks, "", !rollbacks.some((fault) => fault.invalid && isActive(fault, now)))
+    const isHeld = this.#is("stall") || (this.#is("bursts") && now % burstTime >= pace)
+    if (!isHeld) this.finalAt = this.blocks.map((_, height) => this.finalAt[height] ?? now)
+  }
+
+  get #final(): ReadonlyArray<SourceBlock> {
+    return this.blocks.slice(0, this.finalAt.length)
   }
 
   #extend(blocks: ReadonlyArray<SourceBlock>, fork: string, isValid: boolean): ReadonlyArray<SourceBlock> {
+    if (this.#is("pause") || this.hasEnded) return blocks
     const height = blocks.length
     const parentHash = blocks.at(-1).hash
     const timestamp = blocks[0].timestamp + BigInt(Math.round(this.#journal.now))
     const hash = sha256(`${parentHash} ${timestamp} ${fork}`)
-    // Now and then, a batch is full before its time.
-    const block = { height, hash, parentHash, stateRoot: sha256(hash), gas: BigInt(height % 7) * 1_600n, timestamp }
+    const gas = BigInt(usualGas[height % usualGas.length] * (this.#is("double") ? 2 : 1))
+    const block = { height, hash, parentHash, stateRoot: sha256(hash), gas, timestamp }
     if (isValid) this.#valid.set(hash, block)
     return [...blocks, block]
   }
@@ -73,7 +97,7 @@ export class SourceChain {
     const read = Effect.gen({ self: this }, function*() {
       yield* Effect.sleep(is("slow") ? 8_000 : 20)
       if (is("down")) return yield* down("it cannot be reached (ECONNREFUSED)")
-      return active().map((fault) => this.#strayed.get(fault)).find(Boolean) ?? this.blocks
+      return active().map((fault) => this.#strayed.get(fault)).find(Boolean) ?? this.#final
     })
     const block = Effect.fnUntraced(function*(height: number) {
       const blocks = yield* read

@@ -3,7 +3,7 @@ import { Clock, Context, Duration, Effect, Layer } from "effect"
 import { genesisCheckpoint } from "../../../../src/domain/Checkpoint.ts"
 import { rulesOf } from "../../../../src/domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
-import { advanceFor } from "../../../../src/domain/fees/MarketSizing.ts"
+import { advanceFor, patienceFor } from "../../../../src/domain/fees/MarketSizing.ts"
 import { PriceRule, usualRule } from "../../../../src/domain/fees/ProverPrice.ts"
 import { genesisBatch } from "../../../../src/domain/source/Batch.ts"
 import { validatorKeys } from "../../../../src/laboratory/Certificates.ts"
@@ -34,7 +34,7 @@ const ageOfL1 = 1_801
 /** The planned seconds between two batches. */
 export const blockTime = 60
 
-const blockGas = 32_000n
+export const blockGas = 32_000n
 
 export const otherTerms = { floor: 50n * 10n ** 9n, ceiling: 60n * 10n ** 9n, blockGas: 24_000, blockTime: Duration.seconds(40) }
 
@@ -56,8 +56,11 @@ const mistakes = {
   validators: (join) => ({ ...join, validators: join.validators.map((each, seat) => seat < 2 ? { ...each, url: `${each.url}.old` } : each) })
 }
 
-const joinFileOf = ({ checkpointInterval, market }: RollupPlan, start, given?: ProtocolParameters) => {
-  const usual = parametersOf({ blocksPerUpdate: checkpointInterval, ...market && { market: { assignedBlocks: false } } })
+const joinFileOf = ({ checkpointInterval, closeOnPause, market }: RollupPlan, start, given?: ProtocolParameters) => {
+  // As `deploy` sets them.
+  const patience = closeOnPause && market ? patienceFor(checkpointInterval, 1_000 * blockTime) : undefined
+  const refund = patience && { updateInterval: patience / 1_000, signalIdle: patience / 1_000 + 120 }
+  const usual = parametersOf({ blocksPerUpdate: checkpointInterval, ...market && { market: { assignedBlocks: false, ...refund } } })
   const parameters = given ?? new ProtocolParameters({ ...usual, proofDeadline, successionDelay })
   const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
   const price = new PriceRule({ ...usualRule(20n * 10n ** 9n, blockGas, pace, false), demand: false })
@@ -69,8 +72,8 @@ const joinFileOf = ({ checkpointInterval, market }: RollupPlan, start, given?: P
     chainId: 1,
     genesis: root.id,
     rollup: { parameters, price, blockGas, blockTime: Duration.seconds(blockTime), checkpointInterval },
-    settling: { blocksPerUpdate: checkpointInterval, maxBlocks: 16 },
-    source: { kind: "command", start, signalDelay: Duration.seconds(finalityTime + 60) }
+    settling: { blocksPerUpdate: checkpointInterval, maxBlocks: 16, ...patience && { patience: Duration.millis(patience) } },
+    source: { kind: "command", start, closeOnPause, signalDelay: Duration.seconds(finalityTime + 60) }
   }
   return { join, root }
 }
