@@ -1,16 +1,19 @@
 /**
  * `lignum decide`: sends the sum of the validators' approvals to L1.
  */
-import { Effect } from "effect"
-import { Argument, Command, Flag } from "effect/cli"
+import { Effect, type FileSystem } from "effect"
+import { Argument, Command, Flag, type Prompt } from "effect/cli"
 import { openSigner } from "../chains/l1/account/Signer.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
 import * as Decide from "../rollup/decisions/Decide.ts"
 import { refuse } from "../rollup/decisions/Proposal.ts"
-import { type FileStep, withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
+import { withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
 import { openRollup, rollupFlags } from "./deciding.ts"
+import { mayGoOn } from "./goOn.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { withSentences } from "./log.ts"
+
+type Deciding = Effect.fn.Return<void, Error, FileSystem.FileSystem | Prompt.Environment>
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> =>
   flag.pipe(Flag.withDescription(description), Flag.withDefault(undefined))
@@ -34,16 +37,18 @@ export const decide = Command.make(
       Flag.withDefault(false)
     )
   },
-  Effect.fn(function*({ approvals, keyFile, maxFeePerGas, passwordFile, replacePending, ...flags }): FileStep<void> {
+  Effect.fn(function*({ approvals, keyFile, maxFeePerGas, passwordFile, replacePending, ...flags }): Deciding {
+    const terminal = yield* Effect.context<Prompt.Environment>()
+    const goOn: Decide.GoOn = (question) => Effect.provideContext(mayGoOn(question), terminal)
     const files = yield* openRollup(flags)
     if (keyFile !== undefined) {
       const { account } = yield* openSigner({ keyFile, passwordFile })
-      return yield* Decide.decide({ ...files, account, maxFeePerGas, shared: !replacePending }, approvals)
+      return yield* Decide.decide({ ...files, account, maxFeePerGas, shared: !replacePending }, approvals, goOn)
     }
     if (files.config === undefined)
       return yield* refuse("name the key of any L1 account that can pay the gas with --key-file")
     const team = yield* withTeamAccount({ ...files, config: files.config })
-    yield* Decide.decide({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas }, approvals)
+    yield* Decide.decide({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas }, approvals, goOn)
   }, withSentences)
 ).pipe(
   Command.withExamples([

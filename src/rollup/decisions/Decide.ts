@@ -6,6 +6,7 @@ import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { describedBy, isWindDown } from "../../chains/l1/contracts/Successors.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
@@ -17,7 +18,11 @@ import { isSafeFile, readSafeFile } from "./SafeFile.ts"
 import { installSuccessor, sendDecision, type Sender } from "./Sending.ts"
 import { readRegistry, readProgress, type Registry } from "./Progress.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
+import { unsettledBlocks } from "./UnsettledBlocks.ts"
 import { payOut } from "./WindDown.ts"
+
+/** Asks the operator a question after a warning. */
+export type GoOn = (question: string) => Effect.Effect<boolean>
 
 const countApprovals = Effect.fnUntraced(
   function*(registry: Registry, files: ReadonlyArray<string>): L1Step<Ballots> {
@@ -57,8 +62,16 @@ const announce = Effect.fnUntraced(
   }
 )
 
+const expectSettled = Effect.fnUntraced(function*({ deployment }: RollupFiles, inOffice: Address, goOn: GoOn): L1Step<void> {
+  const warning = yield* Effect.provide(unsettledBlocks(deployment, inOffice), layerHttp)
+  if (warning === undefined) return
+  yield* Effect.logWarning(warning)
+  if (yield* goOn("Wind the rollup down in spite of that?")) return
+  return yield* refuse("the wind-down is not installed, because you declined. Any other account can still install it")
+})
+
 const completeSuccession = Effect.fnUntraced(
-  function*(rollup: RollupFiles & Sender, contract: Address): L1Step<void> {
+  function*(rollup: RollupFiles & Sender, contract: Address, goOn: GoOn): L1Step<void> {
     const registry = yield* readRegistry(rollup)
     const { delay, dueAt, inOffice, named, now } = registry
     if (contract === zeroAddress) return yield* Effect.logInfo(`no successor is named, and ${inOffice} is active`)
@@ -68,6 +81,7 @@ const completeSuccession = Effect.fnUntraced(
       if (now < dueAt) return yield* announce(rollup, registry, ends)
       if (now >= dueAt + delay)
         return yield* refuse(`the time to install ${contract} ended at ${timeOf(dueAt + delay)}. Propose it again`)
+      if (ends) yield* expectSettled(rollup, inOffice, goOn)
     }
     yield* installSuccessor(rollup, contract)
     yield* Effect.logInfo(`the successor ${contract} is active`)
@@ -123,7 +137,11 @@ const completeHandOver = Effect.fnUntraced(function*(
 
 /** @param files the validators' approvals, or the one file that the governor has executed */
 export const decide = Effect.fn("decide")(
-  function*(rollup: RollupFiles & Sender, files: ReadonlyArray<string>): L1Step<void> {
+  function*(
+    rollup: RollupFiles & Sender,
+    files: ReadonlyArray<string>,
+    goOn: GoOn = () => Effect.succeed(true)
+  ): L1Step<void> {
     const isGovernors = files.length === 1 && (yield* isSafeFile(files[0]!))
     const { approvers, decision } = yield* isGovernors ? findExecuted(rollup, files[0]!) : sendApprovals(rollup, files)
     switch (decision.kind) {
@@ -143,7 +161,7 @@ export const decide = Effect.fn("decide")(
         return yield* Effect.logInfo(`the verifier of proof system ${name ?? decision.system} is switched off`)
       }
       case "successor":
-        return yield* completeSuccession(rollup, decision.contract)
+        return yield* completeSuccession(rollup, decision.contract, goOn)
     }
   },
   (deciding, rollup) => withL1Client(deciding, rollup)

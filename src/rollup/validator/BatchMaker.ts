@@ -42,7 +42,7 @@ export interface MakerParts extends ReaderParts {
   readonly cuts: CutReader
   readonly follower: L1Follower
   readonly restart: Restart | undefined
-  /** Tries to copy the batches up to L1's head from other validators. */
+  /** Tries to copy the batches up to L1's head from other validators, or else to learn where they end. */
   readonly copyFromPeers: (rollup: Rollup) => Effect.Effect<void, StoreFault>
 }
 

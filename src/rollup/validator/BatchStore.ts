@@ -302,11 +302,31 @@ export class BatchStore {
     head: Checkpoint,
     seen: ReadonlyArray<Certified>
   ): Effect.fn.Return<void, StoreFault> {
+    const { insert, kept } = yield* this.#lineTo(head.id, seen)
+    yield* this.#change(Effect.andThen(this.#sql`UPDATE checkpoint SET live = 0 WHERE number > ${kept}`, insert))
+    yield* advance(this.registered, kept, head.number)
+  })
+
+  /** Adds the ancestors of a live checkpoint, as far as they are among `seen`. */
+  addAncestors({ parent }: Checkpoint, seen: ReadonlyArray<Certified>): Stored<void> {
+    return Effect.flatMap(this.#lineTo(parent, seen), ({ insert }) => this.#change(insert))
+  }
+
+  isLive(id: string): Stored<boolean> {
+    return Effect.map(this.#sql`SELECT 1 FROM checkpoint WHERE id = ${id} AND live`, (rows) => rows.length > 0)
+  }
+
+  /** The write that makes a checkpoint and its ancestors live, and the number of the newest one that is so already. */
+  readonly #lineTo = Effect.fnUntraced(function*(
+    this: BatchStore,
+    last: Checkpoint["id"],
+    seen: ReadonlyArray<Certified>
+  ): Effect.fn.Return<{ readonly insert: Stored<unknown>; readonly kept: number }, StoreFault> {
     const sql = this.#sql
     const byId = new Map(seen.map((each) => [each.checkpoint.id, each]))
     const fresh: Array<Certified> = []
     let kept = 0
-    for (let { id } = head;;) {
+    for (let id = last;;) {
       const [live] = yield* sql<{ number: number }>`SELECT number FROM checkpoint WHERE id = ${id} AND live`
       const [known = byId.get(id)] = yield* checkpoints.read(sql`SELECT json FROM checkpoint WHERE id = ${id}`)
       kept = live?.number ?? 0
@@ -319,8 +339,7 @@ export class BatchStore {
       const json = checkpoints.encode(new CertifiedCheckpoint({ certificate, checkpoint }))
       return sql`INSERT OR REPLACE INTO checkpoint ${sql.insert({ id, number, hash, json, live: 1 })}`
     }
-    yield* this.#change(Effect.andThen(sql`UPDATE checkpoint SET live = 0 WHERE number > ${kept}`, Effect.forEach(fresh, insert)))
-    yield* advance(this.registered, kept, head.number)
+    return { insert: Effect.forEach(fresh, insert), kept }
   })
 
   #change(write: Stored<unknown>): Stored<void> {

@@ -41,6 +41,7 @@ import { CutReader } from "./CutReader.ts"
 import { FinalSignal, type SignalPort } from "./FinalSignal.ts"
 import { FinalTimes } from "./FinalTimes.ts"
 import { L1Follower } from "./L1Follower.ts"
+import { OldCheckpoints } from "./OldCheckpoints.ts"
 import { PauseWatch } from "./PauseWatch.ts"
 import { copyFromPeers } from "./PeerCopy.ts"
 import { Reporter } from "./Reporter.ts"
@@ -137,6 +138,7 @@ const make = Effect.fnUntraced(function*(
   const follower = new L1Follower({ view: yield* RollupView, heard, finality, store, protection })
   const finalSignal = new FinalSignal(signal, join.rollup.parameters, signalDelay)
   const cuts = new CutReader({ rules: pace, source, store, signal: finalSignal })
+  const history = closeOnPause ? new OldCheckpoints({ l1, store, genesis: join.genesis }) : undefined
   const maker = new BatchMaker({
     rules: pace,
     terms,
@@ -147,7 +149,9 @@ const make = Effect.fnUntraced(function*(
     restart,
     cuts,
     signal: finalSignal,
-    copyFromPeers: (rollup) => withHttp(copyFromPeers({ peers, source, store }, rollup))
+    copyFromPeers: (rollup) => {
+      return Effect.andThen(withHttp(copyFromPeers({ peers, source, store }, rollup)), history?.fetch(rollup) ?? Effect.void)
+    }
   })
   const shared = { store, maker, follower, peers }
   const pause = signing && protection && new PauseWatch({

@@ -152,7 +152,7 @@ deployed("a wind-down returns all that no prover has earned", { market }, async 
   const { deciding, shown } = await pass("wind-down", "--to", team)
   assert.match(shown, /WIND-DOWN[^]*0x2{40} gets all[^]*unproven blocks 0.01 ETH/)
   await its.passDays(7)
-  await ok(deciding)
+  assert.match(await ok(deciding), /has a checkpoint of block 2, and has settled only up to 1[^]*never withdraw/)
   const left = await chain.getBalance(vault)
   assert.isBelow(Number(left - credit), 256)
   assert.strictEqual(await chain.getBalance({ address: team }), held - left)

@@ -135,7 +135,7 @@ class Committee {
   /** The highest block that L1 may finalize. */
   finalizesUpTo = Infinity
 
-  constructor(l1, size, maxBlocks) {
+  constructor(l1, size, maxBlocks, closeOnPause) {
     this.l1 = l1
     this.members = validatorKeys("tests", size).map((key) => new Member(this, key))
     this.join = {
@@ -143,7 +143,7 @@ class Committee {
       genesis: root.id,
       rollup: { ...rules, parameters },
       settling: { maxBlocks },
-      source: { kind: "command", start: blockAt(0), signalDelay: Duration.zero },
+      source: { kind: "command", start: blockAt(0), signalDelay: Duration.zero, closeOnPause },
       validators: this.members.map(({ key: { publicKey }, url }) => ({ publicKey, url }))
     }
     this.signal = {
@@ -248,11 +248,11 @@ class Committee {
 }
 
 /** `body` gets the committee, and then its running members. */
-export const test = (name, body, { maxBlocks = rules.maxBlocks, size = 1 } = {}) =>
+export const test = (name, body, { closeOnPause = false, maxBlocks = rules.maxBlocks, size = 1 } = {}) =>
   it(name, async () => {
     const l1 = ModelChain.layer({ parameters, genesis: root, validators: modelValidators("tests", size) })
     const program = Effect.gen(function*() {
-      const committee = new Committee(yield* ModelChain.ModelChain, size, maxBlocks)
+      const committee = new Committee(yield* ModelChain.ModelChain, size, maxBlocks, closeOnPause)
       for (const member of committee.members) yield* member.start()
       yield* body(committee, ...committee.members)
     }).pipe(Effect.scoped, Effect.timeout("1 hour"), Effect.provideService(CertificateCheck, verifyOnce), Effect.provide([l1, Logger.layer([])]))

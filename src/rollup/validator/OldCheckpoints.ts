@@ -1,0 +1,46 @@
+/**
+ * Reads the checkpoints that a validator has missed from L1's logs.
+ *
+ * A view that starts from the contracts' state knows only the newest checkpoints. But earlier ones may have ended
+ * batches early (CP-6), and without them the node's blocks give other batches. The logs need no trust, because each
+ * checkpoint has the id of the one before.
+ */
+import { Effect } from "effect"
+import { readEvents } from "../../chains/l1/EventReader.ts"
+import type { L1, L1Unavailable } from "../../chains/l1/L1.ts"
+import type { Rollup } from "../../chains/l1/RollupView.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
+import type { BatchStore, Certified, StoreFault } from "./BatchStore.ts"
+
+export interface HistoryParts {
+  readonly l1: Pick<L1["Service"], "deployedAt" | "events" | "latest">
+  readonly store: BatchStore
+  /** The id of the genesis checkpoint. */
+  readonly genesis: string
+}
+
+/** The milliseconds between two attempts. A provider that has dropped the logs will not get them back. */
+const pause = 600_000
+
+export class OldCheckpoints {
+  readonly #parts: HistoryParts
+  #triedAt = -Infinity
+
+  constructor(parts: HistoryParts) {
+    this.#parts = parts
+  }
+
+  /** Does nothing if the store has all checkpoints after its confirmed batch. */
+  readonly fetch = Effect.fnUntraced(function*(this: OldCheckpoints, { block }: Rollup): Effect.fn.Return<void, StoreFault> {
+    const { genesis, l1, store } = this.#parts
+    const first = yield* store.liveAfter(store.standing.confirmed.header.number)
+    if (first === undefined || first.parent === genesis || (yield* store.isLive(first.parent))) return
+    if ((yield* uptime) < this.#triedAt + pause) return
+    yield* Effect.logInfo(`reads the checkpoints before batch ${first.number} from L1's logs`)
+    const events = (from: number, to: number): Effect.Effect<ReadonlyArray<Certified>, L1Unavailable> =>
+      Effect.map(l1.events(from, to), (all) => all.filter((event) => event._tag === "CheckpointRegistered"))
+    const seen = yield* Effect.orElseSucceed(readEvents({ events, latest: l1.latest }, l1.deployedAt, block.number), () => [])
+    this.#triedAt = yield* uptime
+    yield* store.addAncestors(first, seen)
+  })
+}
