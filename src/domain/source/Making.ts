@@ -91,7 +91,7 @@ export interface LedgerFacts {
   /** How the totals of the settled batch are below L1's claims, if they are. */
   readonly shortfall: string | undefined
   readonly restart: RestartPlan
-  /** The first live checkpoint after the confirmed batch. */
+  /** The first live checkpoint after the confirmed batch, if the rollup allows cuts. */
   readonly unmatched: Checkpoint | undefined
   /** The number of the first stored cut whose checkpoint L1 has reverted, or has lost in a reorganisation. */
   readonly looseCut: number | undefined

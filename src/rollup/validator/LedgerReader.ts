@@ -22,6 +22,8 @@ export interface ReaderParts {
   readonly store: BatchStore
   readonly l1: Pick<L1["Service"], "stateAt">
   readonly restart: Restart | undefined
+  /** Whether a checkpoint may end a batch early (CP-6). */
+  readonly closeOnPause: boolean
 }
 
 interface Kept<A> {
@@ -58,7 +60,7 @@ export class LedgerReader {
       standing,
       fixed,
       hasOtherTip: own !== settled,
-      unmatched: yield* store.liveAfter(standing.confirmed.header.number),
+      unmatched: this.#parts.closeOnPause ? yield* store.liveAfter(standing.confirmed.header.number) : undefined,
       looseCut: yield* store.cutAfter(Math.max(numbers.tip, standing.confirmed.header.number)),
       shortfall: settled && (yield* this.#shortfallOf(settled, rollup)),
       restart: yield* this.#planRestart(rollup, fixed.header.number, nextOnL1(numbers))

@@ -147,6 +147,7 @@ const make = Effect.fnUntraced(function*(
     follower,
     l1,
     restart,
+    closeOnPause,
     cuts,
     signal: finalSignal,
     copyFromPeers: (rollup) => {

@@ -87,6 +87,16 @@ const exclusive = new ProtocolParameters({ ...defaults, designation: "exclusive"
 const preferred = new ProtocolParameters({ ...defaults, designation: "preferred" })
 const late = { timestamp: BigInt(deadline + 1) }
 
+it("CP-6: after a checkpoint between two multiples, a small update goes as soon as the fund refunds it in full", () => {
+  const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 8, updateInterval: 120 }
+  const sizes = { parameters: new ProtocolParameters({ ...defaults, market }), blocksPerUpdate: 8 }
+  const stepAt = (timestamp: bigint, checkpointInterval: number, blocks = 4) => {
+    return word(decide({ rollup: { timestamp }, proven: blocks, policy: { ...sizes, checkpointInterval } }).step)
+  }
+  assert.deepStrictEqual([stepAt(119n, 8), stepAt(120n, 8)], ["TooFewBlocks", "Submit to 4"])
+  assert.deepStrictEqual([stepAt(120n, 2), stepAt(120n, 8, 3)], ["TooFewBlocks", "TooFewBlocks"])
+})
+
 describe("the next step of a settler", () => {
   const cases: ReadonlyArray<readonly [name: string, given: Case, step: string, atAnyPrice: boolean]> = [
     ["ST-5: in the race it brings what is large enough", {}, "Submit to 3", false],

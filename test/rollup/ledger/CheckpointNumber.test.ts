@@ -9,6 +9,10 @@ it("CP-4: after each revert, the first checkpoint is of another block near the t
   assert.deepStrictEqual([after(1, 1, [0]), after(1, 2, [0, 0])], [2, 3])
 })
 
+it("CP-6: a reverted checkpoint from before a pause is not chosen again", () => {
+  assert.strictEqual(nextCheckpointNumber(150, 0, { floor: 1, tips: [0], refused: [1] }), 2)
+})
+
 it("CP-4: the checkpoints after it, and those of replaced blocks, are of the interval's multiples", () => {
   assert.strictEqual(nextCheckpointNumber(150, 1, { floor: 300, tips: [] }), 150)
   assert.strictEqual(after(150, 16, [16]), 150)

@@ -1,6 +1,6 @@
 /** CP-6: real validators whose chain pauses. Updates have two batches of ten seconds, so a block is overdue after 30. */
 import { assert } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Option } from "effect"
 import { refusal, test, wait } from "./committee.ts"
 import { blockAt } from "./model.ts"
 
@@ -60,6 +60,13 @@ test("a cut is served only once L1 has its checkpoint, and a mirror finds it the
 }, alone)
 
 test("a validator that has lost its batches finds an old cut in L1's logs", function*(committee, validator) {
+  // Its view of L1 goes on from this file, so it hears no old event.
+  let view = Option.none()
+  validator.memory = {
+    recall: () => Effect.succeed(view),
+    remember: (_, text) => Effect.sync(() => view = Option.some(text))
+  }
+  yield* validator.start()
   yield* pause(committee)
   yield* committee.post(3)
   yield* committee.after(5, { final: 7 })
@@ -68,9 +75,8 @@ test("a validator that has lost its batches finds an old cut in L1's logs", func
   yield* committee.settle(batches, 4)
   yield* wait(1_800)
   validator.batches = undefined
-  // With so narrow a range, its view starts from the contracts' state.
-  yield* validator.start({ widestRange: 4 })
-  yield* wait(300)
+  yield* validator.start()
+  yield* wait(60)
   assert.deepStrictEqual([yield* validator.stored(), yield* validator.codes()], [batches, []])
 }, alone)
 

@@ -3,7 +3,7 @@
 import { assert } from "@effect/vitest"
 import { Effect, Schedule, Stream } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { renameSync, writeFileSync } from "node:fs"
+import { readFileSync, renameSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { toHex } from "viem/utils"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
@@ -87,6 +87,11 @@ live("a chain behind a command gets checkpoints, and a mirror has the same ledge
     set({ final: 180 })
     assert.include(yield* refusal(deploy({ blockTime: "24 seconds" })), "`blockTime` was 12 seconds")
     assert.strictEqual((yield* deploy({}, source)).source.start.height, 100)
+    const joined = JSON.parse(readFileSync(at("join.json"), "utf8"))
+    assert.isTrue(joined.source.closeOnPause)
+    // As version 0.4.0 has written it.
+    writeFileSync(at("join.json"), JSON.stringify({ ...joined, source: { ...joined.source, closeOnPause: undefined } }))
+    assert.notProperty((yield* deploy({}, source)).source, "closeOnPause")
 
     const options = { join: at("join.json"), source, l1, listen: { host: "127.0.0.1", port: 0 } }
     const own = yield* startValidator({ ...options, data: at("own"), keyFile: at("validator.key"), listen: { ...options.listen, port } })

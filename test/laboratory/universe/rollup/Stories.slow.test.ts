@@ -125,4 +125,10 @@ test("the validators' only provider hides its logs for 200 L1 blocks, and checkp
   assert.match(log, /validator-1 .*confirms the logs again[^]*all is well/)
 })
 
+test("a chain pauses, goes on and ends, and each block settles within the printed waits", async () => {
+  const traffic = [{ at: 45, lasts: 330, how: "pause" }]
+  const log = await play({ faults: [], closeOnPause: true, market: true, checkpointInterval: 4, traffic, endsAt: 500 })
+  assert.match(log, /batch 1 ends early with block 4[^]*tip 1\n[^]*tip 4\n[^]*all is well/)
+})
+
 test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))
