@@ -6,7 +6,9 @@ import { Duration } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
+import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
+import { overdueAfter } from "../../domain/source/Pause.ts"
 import { forecast, type Workload } from "../../domain/source/Sizing.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import { day } from "../../domain/SpanText.ts"
@@ -50,12 +52,13 @@ const loadOf = ({ terms, workload }: Plan): DailyLoad => {
   const usual = workload && forecast(workload, sizesOf(terms))
   const { gas, time } = usual?.batch ?? { gas: terms.blockGas / 2, time: Duration.toMillis(terms.blockTime) }
   const blocks = day / time
-  return {
-    blocks,
-    checkpoints: blocks / terms.checkpointInterval,
-    updates: usual?.updatesADay ?? blocks / terms.settling.blocksPerUpdate,
-    proverGas: blocks * gas
-  }
+  const { blockTime, checkpointInterval, settling: { blocksPerUpdate } } = terms
+  // A chain that is slower than planned gets early checkpoints, and small updates (CP-6).
+  const inTime = Math.floor(overdueAfter({ blockTime, blocksPerUpdate, checkpointInterval }) / time) + 1
+  const checkpoints = blocks / Math.min(inTime, checkpointInterval)
+  const full = usual?.updatesADay ?? blocks / blocksPerUpdate
+  const small = Math.min(checkpoints, day / patienceFor(blocksPerUpdate, Duration.toMillis(blockTime)))
+  return { blocks, checkpoints, updates: inTime < blocksPerUpdate ? Math.max(small, full) : full, proverGas: blocks * gas }
 }
 
 const costTermsOf = ({ terms: { checkpointInterval, parameters, price } }: Plan): CostTerms => {

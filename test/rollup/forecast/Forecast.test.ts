@@ -60,6 +60,12 @@ describe("a day's cost", () => {
     expect(costOf(changedBy(plan, change)).proverFees).toBe(1_944n * eth)
   })
 
+  it("has the early checkpoints and small updates of a chain that is slower than planned", async () => {
+    const plan = await busyPlan("0.1 gwei")
+    const slow = { ...plan, workload: { ...plan.workload, traffic: { blockTime: 3_600_000, gas: [21_000] } } }
+    expect(textOf(slow)).toContain("for 24 checkpoints and 24 refunded updates")
+  })
+
   it("has the pots that the fund fills for an idle chain", async () => {
     const plan = await busyPlan("0.1 gwei", 0)
     expect(costOf(plan)).toMatchObject({ proverFees: 0n, topUps: 2_400n * plan.terms.parameters.market.minPot })
