@@ -4,7 +4,6 @@
 import { Duration } from "effect"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { gwei } from "../../domain/Ether.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import type { Fact } from "../config/Fact.ts"
 import { sharingFacts } from "../forecast/Sharing.ts"
