@@ -83,6 +83,8 @@ export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
   /** The existing chain that the rollup settles, and where its validators answer. Absent if a sequencer makes the blocks. */
   source: Schema.optionalKey(DeployedSource),
   validators: Schema.optionalKey(Schema.Array(Schema.Struct({ publicKey: ValidatorKey, url: HttpUrl }))),
+  /** The wait that the team has promised. Files of 0.4.0 and earlier lack it. */
+  settleWithin: Schema.optionalKey(FiniteDuration),
   /** The account that pays for a source's blocks: the one that ran `lignum deploy` last. Other accounts only register. */
   payer: Schema.optionalKey(Address),
   /** Absent if each prover has a ledger of its own. */

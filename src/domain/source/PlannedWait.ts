@@ -9,6 +9,7 @@
  * 46 minutes, and a block is overdue after 92.
  */
 import { Duration } from "effect"
+import { patienceFor } from "../fees/MarketSizing.ts"
 import { worstShape } from "../fees/ReceiptGas.ts"
 
 export interface WaitTerms {
@@ -24,7 +25,9 @@ export const plannedWait = (terms: WaitTerms): number => {
   const { blocksPerUpdate, blockTime, checkpointInterval, parameters, settleWithin } = terms
   if (settleWithin !== undefined) return Duration.toMillis(settleWithin)
   const blocks = blocksPerUpdate + worstShape(blocksPerUpdate, checkpointInterval).headers
-  return blocks * Duration.toMillis(blockTime) + 1_000 * parameters.targetLag
+  const usual = blocks * Duration.toMillis(blockTime) + 1_000 * parameters.targetLag
+  // The last blocks before a pause also wait for the refund of a small update, which must not raise the alarm.
+  return Math.max(usual, (usual + patienceFor(blocksPerUpdate, Duration.toMillis(blockTime))) / 2)
 }
 
 /** The alarm ends later than it begins, because the wait rises between two updates even while provers catch up. */

@@ -86,8 +86,11 @@ export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment):
   const { defaults: _, ...deployment } = deployed
   const { blockTime, bootstrap, ledger, market, settling } = file
   const patience = Duration.millis(patienceFor(settling.blocksPerUpdate, Duration.toMillis(blockTime)))
+  // They refuse a file with `closeOnPause` anyway.
+  const promise = file.source?.closeOnPause === undefined ? {} : Struct.pick(file, ["settleWithin"])
   return new JoinFile({
     ...deployment,
+    ...promise,
     rollup: rollupConfigOf(file, options.verifiers[0].system),
     ...(ledger === undefined ? {} : { ledger }),
     ...sourceFieldsOf(file),

@@ -1,5 +1,5 @@
 /**
- * Finds the wait that a team has promised. `join.json` does not have it, because older nodes refuse a new field there.
+ * Finds the wait that a team has promised. An older `join.json` does not get that field, because older nodes refuse it.
  */
 import { type Duration, Effect, type FileSystem, Schema } from "effect"
 import { dirname, resolve } from "node:path"
@@ -8,7 +8,7 @@ import { decodeDocument, readDocument } from "../../platform/config/Configuratio
 
 const Promised = Schema.Struct({ settleWithin: Schema.optionalKey(PositiveDuration) })
 
-/** From the `rollup.json` beside a `join.json`. Most operators have none, and go by the sizes. */
+/** From the `rollup.json` beside a `join.json`. Only the team has that file. */
 export const settleWithinBeside = (
   join: string
 ): Effect.Effect<Duration.Duration | undefined, never, FileSystem.FileSystem> =>

@@ -47,7 +47,7 @@ export interface WatchOptions {
   readonly account?: Address | undefined
   /** Names beside `localhost` under which browsers reach the program. A validator is public, and answers to all. */
   readonly hostNames?: ReadonlyArray<string> | undefined
-  /** The wait that the team has promised. Default: it follows from the sizes. */
+  /** The wait that the team has promised. Default: that of `join`, or else what the sizes give. */
   readonly settleWithin?: Duration.Duration | undefined
   readonly own?: OwnKnowledge | undefined
 }
@@ -124,7 +124,7 @@ export class Watcher {
 
   /** The oldest block may have been cut by other terms than the newest one. The slower ones count. */
   #plannedWait({ standing }: Reading, config: RollupConfig): number {
-    const { join, settleWithin, terms } = this.#options
+    const { join, settleWithin = join.settleWithin, terms } = this.#options
     const { blocksPerUpdate } = join.settling
     const sizes = [config, terms?.after(standing.tip) ?? config]
     return Math.max(...sizes.map((each) => plannedWait({ ...each, blocksPerUpdate, settleWithin })))

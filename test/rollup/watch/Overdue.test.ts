@@ -67,6 +67,7 @@ describe("the wait", () => {
     const terms = { blockTime: Duration.minutes(1), checkpointInterval: 16, blocksPerUpdate: 16, parameters: { targetLag: 1_800 } }
     expect(plannedWait(terms)).toBe(46 * 60_000)
     expect(plannedWait({ ...terms, blocksPerUpdate: 4 })).toBe(46 * 60_000)
+    expect(2 * plannedWait({ ...terms, blockTime: Duration.minutes(30) })).toBe((480 + 30 + 600) * 60_000)
     expect(plannedWait({ ...terms, settleWithin: Duration.minutes(5) })).toBe(5 * 60_000)
   })
 })
