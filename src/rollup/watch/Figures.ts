@@ -65,7 +65,7 @@ export const validatorFigures = ({ alarms, sourceLag, validator }: Status): Read
     alarm: "BatchesLate"
   }
   if (publicKey === null) return [{ name: "role", value: "mirror", note: "it has no key, and signs nothing" }, batch]
-  const key = `its key begins with ${publicKey.slice(0, 12)}`
+  const key = `its key ends in ${publicKey.slice(-10)}`
   return [
     isSeated
       ? { name: "role", value: "validator", note: `${key}; L1's validator set has it` }

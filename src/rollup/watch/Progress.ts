@@ -46,9 +46,11 @@ const heightsOf = (settling: Settling, reports: ReadonlyArray<ValidatorReport>):
   const told = (step: keyof ValidatorReport["heights"]) => highest(reports.map(({ heights }) => heights[step]))
   const settled = settledHeight === undefined ? settledBlock : settledHeight
   const checkpointed = settledHeight === undefined ? checkpointedBlock : told("checkpointed")
+  // Validators ask their nodes for these two less often than they make batches.
+  const atLeastBatched = (step: "final" | "head") => told(step) === null ? null : highest([told(step), told("batched")])
   return {
-    head: told("head"),
-    final: told("final"),
+    head: atLeastBatched("head"),
+    final: atLeastBatched("final"),
     batched: told("batched"),
     checkpointed: checkpointedBlock > settledBlock ? checkpointed : settled,
     settled
