@@ -46,8 +46,10 @@ export class CheckedReader {
   #idleSeconds = 0
   /** The servers that were left for being idle since blocks last agreed. */
   #idleServers = 0
+  /** A validator ends a batch early only when it sees the checkpoint (CP-6), which may be a slot after this node. */
   readonly #contradiction = new Attempts<{ readonly ledger: string; readonly block: number }>({
     what: "find L1's checkpoint in the ledger",
+    reportAfter: "15 seconds",
     alarm: (facts) => ({ _tag: "LedgerContradicted", ...facts })
   })
   readonly #lag = new Attempts<string>({
@@ -150,6 +152,7 @@ export class CheckedReader {
   readonly #tick = Effect.fnUntraced(function*(this: CheckedReader) {
     const [server, mismatch, { servers }] = [this.#connection?.server, this.#mismatch, this.#ledger]
     const isForked = this.#forkedServer() !== undefined
+    if (server && mismatch && isForked) yield* this.#contradiction.failed({ ledger: nameOf(server), block: mismatch.checkpoint })
     const limit = this.#idleServers < (servers?.inOrder().length ?? 1) ? patience.atFirst : patience.afterAll
     if (server === undefined || (++this.#idleSeconds < limit && !(isForked && servers !== undefined))) return
     const block = mismatch?.checkpoint ?? this.#options.from() - 1

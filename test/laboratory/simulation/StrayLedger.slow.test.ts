@@ -69,7 +69,9 @@ describe("the only ledger", () => {
     let isRight = false
     yield* checkpoint
     const node = yield* startNode([(ledger) => ({ blocks: (from) => (isRight ? ledger : forked(ledger)).blocks(from) })])
-    yield* pass(2)
+    yield* pass(12)
+    assert.isEmpty(yield* codesOf(node), "a validator may still follow a cut")
+    yield* pass(6)
     const [alarm] = yield* present(node.alarms.changes)
     assert.deepStrictEqual(alarm.cause, { _tag: "LedgerContradicted", ledger: "server-0", block: 2 })
     yield* pass(minute)
@@ -91,8 +93,9 @@ describe("the only ledger", () => {
       yield* checkpoint
       yield* node.start
       yield* pass(20)
-      assert.deepStrictEqual(yield* codesOf(node), ["LedgerContradicted"])
       assert.deepStrictEqual(yield* sorted(node.prover.interrupted), yield* sorted(node.prover.begun))
+      yield* pass(15)
+      assert.deepStrictEqual(yield* codesOf(node), ["LedgerContradicted"])
     })
   }
 

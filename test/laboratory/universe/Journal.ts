@@ -37,6 +37,8 @@ export class Journal {
   readonly entries: Array<LogEntry> = []
   /** The first warning or error in a node's log. */
   warning: { readonly second: number; readonly text: string } | undefined
+  /** Warnings that need no fault. */
+  excused: RegExp | undefined
   first: Violation | undefined
   readonly #violated = Deferred.makeUnsafe<void>()
   #clock: Clock.Clock | undefined
@@ -80,7 +82,8 @@ export class Journal {
       const told = Object.entries(facts).map(([name, value]) => ` ${name}=${value}`).join("")
       this.write(String(node), `${logLevel}: ${message}${told}`)
       this.entries.push({ second: this.now, node: String(node), facts })
-      if (logLevel !== "Info" && logLevel !== "Debug") this.warning ??= { second: this.now, text: `${node} logs "${message}"` }
+      const isWarning = logLevel !== "Info" && logLevel !== "Debug" && !this.excused?.test(String(message))
+      if (isWarning) this.warning ??= { second: this.now, text: `${node} logs "${message}"` }
     })
   }
 }

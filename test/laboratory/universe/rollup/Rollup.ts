@@ -63,6 +63,8 @@ const monitor = (world: World, { posters, provers }: Parties, signatures: Signat
 
 export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal: Journal) {
   const world = yield* openWorld(plan, journal)
+  // A cut replaces a batch that provers may have proven. One that is just preparing its update logs that once.
+  if (plan.closeOnPause) journal.excused = /^proving the ancestry .* has another block with that number/
   const signatures = new Signatures(world)
   world.network.onSigned = signatures.hear
 

@@ -132,3 +132,9 @@ test("a chain pauses, goes on and ends, and each block settles within the printe
 })
 
 test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))
+
+test("the chain goes on between a cut's signature and its checkpoint, and no prover raises an alarm", async () => {
+  const traffic = [{ at: 85, lasts: 80, how: "stall" }]
+  const plan = { seed: "m100", checkpointInterval: 1, market: true, closeOnPause: true, traffic, endsAt: 200, faults: [] }
+  assert.match(await play(plan), /proposes to end batch[^]*all is well/)
+})
