@@ -2,13 +2,13 @@
  * A prover's node as a layer, for a program that embeds it.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Context, Deferred, Effect, Exit, Layer, Metric, Schema, Scope } from "effect"
+import { Cause, Context, Deferred, Effect, Exit, Layer, Metric, Schema, Scope, Stream } from "effect"
 import { NodeUnfit } from "../domain/Condition.ts"
 import type { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { startNode } from "./Node.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
 import { decodeNodeConfig, type NodeConfig } from "./node/NodeConfig.ts"
-import type { ProverService } from "./node/ProverService.ts"
+import type { ProverService, StartedNode } from "./node/ProverService.ts"
 
 type Fields = typeof NodeConfig.Encoded
 
@@ -31,6 +31,30 @@ export class ProverFailed extends Schema.TaggedError<ProverFailed>()("ProverFail
 const failedBy = (cause: { readonly message: string }): ProverFailed =>
   new ProverFailed({ ...cause instanceof NodeUnfit && { code: cause.condition._tag }, message: cause.message, cause })
 
+/**
+ * Makes every wait end with the node's failure. The node's own service only stops answering, so a program that waits
+ * for an event would end as if all were well.
+ *
+ * @param failure is interrupted if the layer's scope closes first
+ */
+const endingWith = (
+  failure: Effect.Effect<never, ProverFailed>,
+  node: StartedNode<unknown>
+): ProverService<ProverFailed> => {
+  const orFailure = <A>(answer: Effect.Effect<A>): Effect.Effect<A, ProverFailed> => {
+    return Effect.catchCauseIf(answer, Cause.hasInterruptsOnly, () => failure)
+  }
+  const end = Effect.catchCauseIf(failure, Cause.hasInterruptsOnly, () => Effect.void)
+  return {
+    account: node.account,
+    status: orFailure(node.status),
+    alarms: orFailure(node.alarms),
+    earnings: orFailure(node.earnings),
+    events: Stream.concat(node.events, Stream.fromEffectDrain(end)),
+    failure
+  }
+}
+
 const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem }: NodeOptions<E>) {
   const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")
   const options = proofSystem && { proofSystem: Layer.succeedContext(yield* Layer.build(proofSystem)) }
@@ -51,7 +75,7 @@ const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem 
   )
   // This makes the service follow the roles. In a cluster, they may run only when another host has joined.
   yield* Effect.forkScoped(node.status)
-  return { ...node, failure: Deferred.await(failed) }
+  return endingWith(Deferred.await(failed), node)
 })
 
 /**
@@ -73,6 +97,8 @@ export class Prover extends Context.Service<Prover, ProverService<ProverFailed>>
    * Starts a node, which runs until the layer's scope closes. It logs to the caller's logger, handles no signal, and
    * ignores the variables that set fields of `lignum node`. Each node needs its own `data`, account and `api.port`.
    * With a `cluster` section, it is the first host, and `runHost` adds others.
+   *
+   * The layer does not wait for L1 or the ledger. While they do not answer, the node has an alarm and tries again.
    */
   static readonly layer = <E = never>(
     config: ProverConfig,

@@ -18,22 +18,25 @@ import type { Roles } from "./ProverNode.ts"
 /** The clients through which a node is watched. */
 export type NodeClients = Roles | NodeService | LedgerSource
 
-/** A running node. Amounts are wei, and times are milliseconds since 1970. */
+/**
+ * A running node. Amounts are wei, and times are milliseconds since 1970. After the node has stopped, `status`,
+ * `alarms` and `earnings` keep their last values. If there is none, they end as `failure` does.
+ */
 export interface ProverService<E> {
   /** The L1 account that is registered and paid. */
   readonly account: Address
   /** What the node knows and does now, as in `lignum status`. A section is `null` until its roles have answered. */
-  readonly status: Effect.Effect<ProverStatus>
+  readonly status: Effect.Effect<ProverStatus, E>
   /** The conditions that need the operator, oldest first. `docs/reference/conditions.md` explains each code. */
-  readonly alarms: Effect.Effect<ReadonlyArray<typeof ActiveAlarm.Type>>
-  /** The node's money on L1. After the start, it waits until the node has read L1. */
-  readonly earnings: Effect.Effect<typeof EarningsSection.Type>
+  readonly alarms: Effect.Effect<ReadonlyArray<typeof ActiveAlarm.Type>, E>
+  /** The node's money on L1. After the start, it waits until the node has read L1, however long that takes. */
+  readonly earnings: Effect.Effect<typeof EarningsSection.Type, E>
   /**
    * The events of the HTTP API. The first is `state`, with the whole status. Each later one is named after the section
    * that it replaces, except for `forest`, which has the new blocks, proofs and updates. A section changes at most four
-   * times a second. The stream ends when the node's scope closes.
+   * times a second. The stream ends when the node's scope closes, and fails if the node stops by itself.
    */
-  readonly events: Stream.Stream<StateChange>
+  readonly events: Stream.Stream<StateChange, E>
   /**
    * Fails if the node stops by itself, because it has found what waiting cannot cure, such as an L1 provider of another
    * chain. All other faults become alarms, and the node goes on. It never succeeds.
@@ -41,12 +44,15 @@ export interface ProverService<E> {
   readonly failure: Effect.Effect<never, E>
 }
 
+/** The service as a node makes it. Only `failure` fails, and the other members stop answering when the scope closes. */
+export interface StartedNode<E> extends Omit<ProverService<never>, "failure">, Pick<ProverService<E>, "failure"> {}
+
 /** Makes the service. It follows the roles from its first use on, so a node that no program watches pays nothing. */
 export const proverService = Effect.fnUntraced(function*<E>(
   account: Address,
   connect: Effect.Effect<Context.Context<NodeClients>, never, Scope.Scope>,
   failure: Effect.Effect<never, E>
-): Effect.fn.Return<ProverService<E>, never, Scope.Scope> {
+): Effect.fn.Return<StartedNode<E>, never, Scope.Scope> {
   const views = yield* SubscriptionRef.make<Views>({})
   const isUsed = yield* Latch.make()
   const isClosed = yield* Latch.make()

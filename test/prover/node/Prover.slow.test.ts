@@ -57,8 +57,10 @@ it.live("a node whose provider turns out to serve another chain stops by itself,
     })
     yield* Effect.addFinalizer(() => Effect.sync(() => provider.close().closeAllConnections()))
     yield* Effect.promise(() => once(provider.listen(port, "127.0.0.1"), "listening"))
-    yield* Stream.runDrain(prover.events)
-    const error = yield* Effect.flip(prover.failure)
+    // A program that waits for anything else learns of the failure, too.
+    const waits = [prover.failure, Stream.runDrain(prover.events), prover.earnings]
+    const [error, ...others] = yield* Effect.forEach(waits, Effect.flip, { concurrency: "unbounded" })
+    assert.deepStrictEqual(others, [error, error])
     assert.instanceOf(error, ProverFailed)
     assert.match(`${error.code} ${error.message}`, /^\w+ .*chain 5/)
     assert.include(log, `the node stops: ${error.message}`)
