@@ -159,7 +159,22 @@ test("bad input gets an error that names it", function*(rollup) {
     [alice.crash("prover"), /no role "prover": name one of checkpoint-watcher/],
     [built({ rollup: "absent.json" }), /absent\.json: the file does not exist/],
     [built({ rollup: { parameters: { turnLength: "5" } } }), /parameters\.turnLength/],
-    [built({ mergeTime: "soon" }), /mergeTime/]
+    [built({ mergeTime: "soon" }), /mergeTime/],
+    [built({ mergeTime: Infinity }), /mergeTime/],
+    [built({ mergetime: "1 minute" }), /mergetime: there is no such field.*mergeTime/],
+    [built("rollup.json"), /options of `TestRollup\.layer`: Expected fields/],
+    [rollup.startProver({ workers: 2 }), /give the prover a name/],
+    [rollup.startProver(""), /give the prover a name/],
+    [rollup.startProver("bob", null), /prover bob: Expected fields/],
+    [rollup.startProver("bob", { provingtime: "1 minute" }), /no such field.*provingTime/],
+    [rollup.startProver("bob", { provingTime: -1 }), /provingTime/],
+    [rollup.startProver("bob", { proofSystem: Effect.void }), /proofSystem: .*a layer/],
+    [rollup.makeBlocks(4n), /cannot make 4n blocks/],
+    [rollup.makeBlocks(1, { gas: 1n }), /gas: there is no such field/],
+    [rollup.makeBlocks(1, { proverGas: 5 }), /must be a bigint/],
+    [rollup.makeBlocks(1, { stateRoot: "0x1" }), /stateRoot: .*64/],
+    [rollup.makeBlocks(1, { data: { counter: 1n } }), /data: .*JSON/],
+    [rollup.creditOf(alice.account), /takes a prover/]
   ]
   for (const [effect, message] of cases) assert.match(Cause.squash(yield* Effect.flip(Effect.sandbox(effect))).message, message)
   yield* rollup.startProver("bob")

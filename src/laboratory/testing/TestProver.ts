@@ -13,9 +13,9 @@ import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts
 import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
 import { L1Config, NodeConfig, ProvingConfig, SettlingConfig } from "../../prover/node/NodeConfig.ts"
 import { costsOf, NodeService } from "../../prover/node/NodeService.ts"
-import { proverService } from "../../prover/node/ProverService.ts"
+import { type ProverService, proverService } from "../../prover/node/ProverService.ts"
 import { roleSettings } from "../../prover/node/RoleSettings.ts"
-import type { Prover, ProverConfig } from "../../prover/Prover.ts"
+import type { ProverConfig } from "../../prover/Prover.ts"
 import { AuditorOptions } from "../../prover/roles/auditor/RewardAuditor.ts"
 import { FeeOptions } from "../../prover/roles/fees/FeeController.ts"
 import { PlannerOptions } from "../../prover/roles/planner/TreePlanner.ts"
@@ -31,11 +31,9 @@ import type { Lockstep } from "./Lockstep.ts"
 import { provingWith } from "./OwnProofs.ts"
 import { durationOf, maxBlocksIn, testSystem, type TestWorld } from "./TestWorld.ts"
 
-type Service = Prover["Service"]
-
 /** A prover that a test has started. Its `status`, `alarms`, `earnings` and `events` are those of a real node. */
-export interface TestProver extends Service {
-  /** Ends the node at once, as a power cut does. Its store survives, and its status stays as it was. */
+export interface TestProver extends ProverService<never> {
+  /** Stops the node at once, if it runs. Its store survives. Until `start`, its status and earnings are out of date. */
   readonly stop: Effect.Effect<void>
   /** Starts a stopped node again, with its store. */
   readonly start: Effect.Effect<void>
@@ -61,7 +59,11 @@ export interface TestProverOptions<E = never> extends Pick<ProverConfig, "work" 
 const Decisions = Schema.Struct({
   ...Struct.pick(NodeConfig.fields, ["work", "settling", "flagging"]),
   workers: ProvingConfig.fields.workers,
-  registered: defaulting(Schema.Boolean, true)
+  registered: defaulting(Schema.Boolean, true),
+  provingTime: Schema.optional(Schema.Unknown),
+  proofSystem: Schema.optional(Schema.Unknown.check(
+    Schema.makeFilter((value) => Layer.isLayer(value) || "a layer, such as `Layer.effect(ProofSystem, …)`")
+  ))
 })
 
 const L1Decisions = Schema.Struct(Struct.pick(L1Config.fields, ["pollInterval", "confirmations"]))
@@ -69,7 +71,7 @@ const L1Decisions = Schema.Struct(Struct.pick(L1Config.fields, ["pollInterval", 
 /** Checks a test's options as a node checks its file. They complete what the rollup's `join.json` would say. */
 const decodeOptions = <E>({ terms }: TestWorld, name: string, options: TestProverOptions<E>) => {
   const settling = Schema.encodeSync(SettlingConfig)(usualSettling(terms, testSystem))
-  const fields = complete(Struct.omit(options, ["provingTime", "proofSystem"]), { settling })
+  const fields = complete(options, { settling })
   return decodeConfiguration(Decisions, `the options of the prover ${name}`)(fields)
 }
 

@@ -1,14 +1,15 @@
 /**
  * A rollup for a program's own tests: real nodes over models of L1, the ledger and the network.
  */
-import { Clock, Context, Effect, Layer, Record, Ref, Scope } from "effect"
+import { Clock, Context, Effect, Layer, Record, Ref, Schema, Scope, Struct } from "effect"
+import { inspect } from "node:util"
 import type { L1Event } from "../../chains/l1/Events.ts"
 import { sumOf } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import { type CreditKind, creditKinds } from "../../domain/contracts/Rewards.ts"
 import { turnAt } from "../../domain/contracts/Turns.ts"
-import { type Address, zeroAddress } from "../../domain/Hash.ts"
-import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { Address, StateRoot, TransactionsRoot, zeroAddress } from "../../domain/Hash.ts"
+import { ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 import { ModelChain } from "../ModelChain.ts"
 import { type BlockContent, ModelLedger } from "../ModelLedger.ts"
 import { makeLockstep } from "./Lockstep.ts"
@@ -34,8 +35,9 @@ interface Turn {
 
 /**
  * All that L1 has ever credited to an account, in wei, whether it was claimed or not. `leaf` is for proofs of blocks,
- * `merge` for merges, `submission` for updates, and `redundancy` for second proofs. `bonus` is for overdue blocks,
- * `bounty` for an update in the account's turn, and `refund` for gas.
+ * `merge` for merges, and `submission` for updates. `redundancy` is for a second proof of settled blocks, which a
+ * prover sends by default when L1 offers it that work. `bonus` is for overdue blocks, `bounty` for an update in the
+ * account's turn, and `refund` for gas.
  */
 type Credit = Readonly<Record<CreditKind | "total", bigint>>
 
@@ -97,6 +99,24 @@ const creditIn = (events: ReadonlyArray<L1Event>, account: Address): Credit => {
   return { ...byKind as Record<CreditKind, bigint>, total: sum(own) }
 }
 
+/** Vitest checks no types. If a misspelt option were ignored, a test would pass without testing what it says. */
+const Options = Schema.Struct({
+  seed: Schema.optional(Schema.String),
+  rollup: Schema.optional(Schema.Unknown),
+  mergeTime: Schema.optional(Schema.Unknown)
+})
+
+const Content = Schema.Struct({
+  proverGas: Schema.optional(Schema.Unknown),
+  stateRoot: Schema.optionalKey(StateRoot),
+  transactionsRoot: Schema.optionalKey(TransactionsRoot),
+  data: Schema.optional(Schema.Unknown.check(
+    Schema.makeFilter((data) => Schema.is(Schema.Json)(data) || "JSON, with a text in the place of each bigint")
+  ))
+})
+
+const Payee = Schema.Struct({ account: Address })
+
 /** A wrong argument is a mistake in the test. */
 const expecting = (isSound: boolean, message: string): Effect.Effect<void> => {
   return isSound ? Effect.void : Effect.die(new RangeError(message))
@@ -105,7 +125,7 @@ const expecting = (isSound: boolean, message: string): Effect.Effect<void> => {
 const make = Effect.fnUntraced(function*(
   options: TestRollupOptions
 ): Effect.fn.Return<TestRollup["Service"], ConfigurationUnusable, Scope.Scope> {
-  const { seed = "lignum" } = options
+  const { seed = "lignum" } = yield* decodeConfiguration(Options, "the options of `TestRollup.layer`")(options)
   const inStep = yield* makeLockstep(seed)
   const world = yield* inStep(makeWorld(seed, options))
   const scope = yield* Effect.scope
@@ -116,6 +136,7 @@ const make = Effect.fnUntraced(function*(
 
   return {
     startProver: Effect.fnUntraced(function*(name, given = {}) {
+      yield* expecting(typeof name === "string" && name !== "", `give the prover a name, such as "alice"`)
       if (names.has(name)) {
         const reason = "the rollup has a prover of this name. Choose another name, or call that prover's `start`"
         return yield* new ConfigurationUnusable({ path: `the name ${name}`, reason })
@@ -125,11 +146,15 @@ const make = Effect.fnUntraced(function*(
       return yield* Effect.onError(starting, () => Effect.sync(() => names.delete(name)))
     }),
     makeBlocks: Effect.fnUntraced(function*(count, content = {}) {
+      const checked = yield* Effect.orDie(decodeConfiguration(Content, "the content of a block")(content))
+      const roots = Struct.pick(checked, ["stateRoot", "transactionsRoot"])
       const { proverGas = 0n } = content
       const { blockGas } = world.config
-      yield* expecting(Number.isInteger(count) && count >= 0, `cannot make ${count} blocks: give a whole number`)
-      yield* expecting(proverGas >= 0n && proverGas <= blockGas, `\`proverGas\` must be from 0 to ${blockGas}`)
-      yield* inStep(Effect.replicateEffect(ledger.addBlock(content), count, { discard: true }))
+      const isCount = Number.isInteger(count) && count >= 0
+      const fits = typeof proverGas === "bigint" && proverGas >= 0n && proverGas <= blockGas
+      yield* expecting(isCount, `cannot make ${inspect(count)} blocks: give a whole number from 0 on, such as 4`)
+      yield* expecting(fits, `\`proverGas\` must be a bigint from 0 to ${blockGas}`)
+      yield* inStep(Effect.replicateEffect(ledger.addBlock({ ...content, ...roots }), count, { discard: true }))
     }),
     setGasPrice: Effect.fnUntraced(function*(wei) {
       yield* expecting(typeof wei === "bigint" && wei > 0n, `the gas price must be a bigint above 0, and is ${wei}`)
@@ -142,6 +167,9 @@ const make = Effect.fnUntraced(function*(
       return inFallback ? { holder: holder === zeroAddress ? null : holder, endsAt: 1_000 * Number(endsAt) } : null
     }),
     updates: Effect.map(events, updatesIn),
-    creditOf: ({ account }) => Effect.map(events, (all) => creditIn(all, account))
+    creditOf: Effect.fnUntraced(function*(prover) {
+      yield* expecting(Schema.is(Payee)(prover), "`creditOf` takes a prover, as `startProver` returns it")
+      return creditIn(yield* events, prover.account)
+    })
   }
 })

@@ -2,7 +2,7 @@
  * The models of L1, the ledger and the network, set up as a `rollup.json` says.
  */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
-import { Context, Duration, Effect, Layer, Schema, Struct } from "effect"
+import { Context, Duration, Effect, Layer, Option, Schema, Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { Header } from "../../domain/Block.ts"
@@ -28,7 +28,8 @@ export interface TestRollupOptions {
   /**
    * The path of a team's `rollup.json`, or some of that file's fields, like `{ parameters: { turnLength: "1 hour" } }`.
    * Such a value is completed by the protocol's defaults, a `blockGas` of 1,000,000, a `blockTime` of 6 seconds, and a
-   * checkpoint and an update for every 4 blocks.
+   * checkpoint and an update for every 4 blocks. A file with `settleWithin` must also state `blockGas`, `blockTime` and
+   * `checkpointInterval`, because a test has no traffic from which they could follow.
    */
   readonly rollup?: string | Partial<typeof RollupTerms.Encoded>
   /**
@@ -86,7 +87,9 @@ export const durationOf = (
   input: Duration.Input
 ): Effect.Effect<Duration.Duration, ConfigurationUnusable> => {
   const fault = { path: `the option \`${name}\``, reason: `give a duration, such as "10 seconds"` }
-  return Effect.mapError(Effect.fromOption(Duration.fromInput(input)), () => new ConfigurationUnusable(fault))
+  const isSound = (time: Duration.Duration): boolean => Duration.isFinite(time) && !Duration.isNegative(time)
+  const duration = Option.filter(Duration.fromInput(input), isSound)
+  return Effect.mapError(Effect.fromOption(duration), () => new ConfigurationUnusable(fault))
 }
 
 /** The most blocks in an update. A team's own system may allow more than Groth16. */
