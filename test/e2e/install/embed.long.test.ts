@@ -20,7 +20,8 @@ const shell = shellIn(project, { programs: [dirname(process.execPath)] })
 
 beforeAll(async () => {
   const { tarball } = await packClone(join(folder, "clone"))
-  const tools = ["vitest", "@effect/vitest", "typescript"].map((name) => `${name}@${manifest.devDependencies[name]}`)
+  const versions = { ...manifest.dependencies, ...manifest.devDependencies }
+  const tools = ["effect", "vitest", "@effect/vitest", "typescript"].map((name) => `${name}@${versions[name]}`)
   await shell.run(`npm init --yes && npm pkg set type=module && npm install ../clone/${tarball} ${tools.join(" ")}`)
   return () => rmSync(folder, { recursive: true })
 })
