@@ -34,6 +34,12 @@ const mountDisk = (folder: string, size: string) => {
   return () => void execFileSync("umount", ["-l", folder])
 }
 
+const withOtherKeys = (system: string) => (folder: string) => {
+  const file = join(folder, "addresses.json")
+  const proofSystems = { [system]: { id: 1, verifier: toHex(6n, { size: 20 }), verifyingKeys: toHex(2n, { size: 32 }) } }
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")) as object, proofSystems }))
+}
+
 /** A rollup on an L1 of its own, for mistakes that only L1 shows. */
 const rollup = Effect.gen(function*() {
   const { at, deploy, url } = yield* setting
@@ -80,12 +86,13 @@ describe("lignum node answers", () => {
       says: [/node\.db/, /another process/]
     },
     "proving keys of another rollup": {
-      make: (folder) => {
-        const file = join(folder, "addresses.json")
-        const foreign = { groth16: { id: 1, verifier: toHex(6n, { size: 20 }), verifyingKeys: toHex(2n, { size: 32 }) } }
-        writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")) as object, proofSystems: foreign }))
-      },
+      make: withOtherKeys("ultrahonk"),
       says: [/do not match the contracts/, /set `proving\.keys` to the keys of that deployment/i]
+    },
+    "proving keys that may be those of an upgrade, while L1 is down": {
+      make: withOtherKeys("groth16"),
+      says: [/L1Unavailable/, /keeps asking/],
+      passes: true
     },
     "proving keys that are not there": {
       config: { proving: { keys: "keys" } },

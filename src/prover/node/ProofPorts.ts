@@ -5,6 +5,7 @@ import { Array, Context, Effect, Layer, Order } from "effect"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
 import { type Condition, NodeUnfit } from "../../domain/Condition.ts"
+import { retryForever, type RetryForeverOptions } from "../../platform/telemetry/Retry.ts"
 import { loadKeys } from "../../proofs/keys/CircuitKeys.ts"
 import * as CommandProofs from "../../proofs/command/CommandProofs.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
@@ -17,21 +18,42 @@ import { withVerifyLimit } from "./VerifyLimit.ts"
 
 const unfit = (condition: Condition) => new NodeUnfit({ condition })
 
-const isAnyOnL1 = (url: ProviderUrls, deployment: Deployment, folders: ReadonlyArray<KeyFolder>): Effect.Effect<boolean> =>
-  Effect.match(keysOnL1(url, deployment, folders), {
-    onSuccess: ({ next, now }) => now.length + (next?.taken.length ?? 0) > 0,
-    onFailure: () => false
+interface KeysSource {
+  /** Where the deployment comes from. */
+  readonly contracts: string
+  readonly url: ProviderUrls
+  /** Whether to wait for L1. A node does, because nothing starts it again once it has refused its keys. */
+  readonly waits?: boolean
+}
+
+const untilL1Answers: RetryForeverOptions<{ readonly reason: string }> = {
+  what: "ask L1 which keys it takes",
+  pause: { first: "1 second", longest: "15 seconds" },
+  reportAfter: 0,
+  alarm: ({ reason }) => ({
+    _tag: "L1Unavailable",
+    reason: `the proving keys differ from those in the rollup's file, and L1 does not say whether it takes them: ${reason}`
   })
+}
+
+const isAnyOnL1 = (
+  { url, waits }: KeysSource,
+  deployment: Deployment,
+  folders: ReadonlyArray<KeyFolder>
+): Effect.Effect<boolean> => {
+  const asking = Effect.map(keysOnL1(url, deployment, folders), ({ next, now }) => now.length + (next?.taken.length ?? 0) > 0)
+  return waits ? retryForever(asking, untilL1Answers) : Effect.orElseSucceed(asking, () => false)
+}
 
 /**
  * Refuses a proof system for which the node has no keys that the contracts verify, and development keys unless
  * deployment and node both allow them. Further keys of a system may be those of an earlier or a later state update.
  *
- * @param l1 `contracts` says where the deployment comes from. L1 is asked only about keys that it lacks.
+ * @param l1 is asked only about keys that the deployment lacks
  */
 export const expectKeysOf = Effect.fnUntraced(function*(
   deployment: Deployment,
-  { contracts, url }: { readonly contracts: string; readonly url: ProviderUrls },
+  l1: KeysSource,
   proving: Pick<typeof ProvingConfig.Type, "keys" | "developmentKeys">
 ) {
   const { chainId, developmentKeys, proofSystems } = deployment
@@ -41,8 +63,8 @@ export const expectKeysOf = Effect.fnUntraced(function*(
   for (const { developmentOnly, folder: keys, system } of folders) {
     const twins = folders.filter((each) => each.system === system)
     const isKnown = twins.some(({ verifyingKeys }) => verifyingKeys === proofSystems[system]?.verifyingKeys) ||
-      (system in proofSystems && (yield* isAnyOnL1(url, deployment, twins)))
-    if (!isKnown) return yield* unfit({ _tag: "KeysForeign", keys: `the keys in ${keys}`, contracts })
+      (system in proofSystems && (yield* isAnyOnL1(l1, deployment, twins)))
+    if (!isKnown) return yield* unfit({ _tag: "KeysForeign", keys: `the keys in ${keys}`, contracts: l1.contracts })
     const reason = yield* unfitKeys(
       { developmentOnly },
       {

@@ -105,7 +105,7 @@ const openSystems = Effect.fnUntraced(function*<E, E2, R>(
   deploying: Effect.Effect<Deployment, E2, R>
 ) {
   const keys = { ...operator.proving, keys: proving.keys }
-  const l1 = { contracts, url: operator.l1.url }
+  const l1 = { contracts, url: operator.l1.url, waits: true }
   const checked = Effect.tap(deploying, (deployment) => expectKeysOf(deployment, l1, keys))
   const [configured, deployment] = yield* Effect.all([provingSystems(proving), checked], { concurrency: 2 })
   const isSlow = proving.workers > 0 && proving.command === undefined && configured.some(({ id }) => id === "groth16")

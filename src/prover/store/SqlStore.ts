@@ -16,8 +16,6 @@ import { makeStoreTables } from "./StoreTables.ts"
 
 const day = 24 * 3_600_000
 
-/** Name of the note with the keys of a system's stored proofs. */
-
 /** The most rows per table to delete at once. */
 const prunedAtOnce = 200
 
