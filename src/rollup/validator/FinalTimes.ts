@@ -60,6 +60,12 @@ export class FinalTimes {
     return Math.round(earlier.last + part * (later.first - earlier.last))
   })
 
+  /** The last time at which the node showed no later final block than the notes have. */
+  readonly lastLook: Effect.Effect<number | undefined, SqlError.SqlError> = Effect.suspend(() => {
+    const newest = this.#sql<Note>`SELECT * FROM final_time ORDER BY height DESC LIMIT 1`
+    return Effect.map(newest, ([note]) => note?.last)
+  })
+
   /** @param unsettled the height of the first block that L1 has not settled, if the validator knows it */
   readonly look = Effect.fnUntraced(function*(this: FinalTimes, unsettled: number | undefined): Step<void> {
     const sql = this.#sql

@@ -44,7 +44,7 @@ export class Reporter {
       const { store, times } = this.#parts
       const { newest } = store.standing
       const height = yield* this.#firstAfter(settled)
-      const finalAt = height === undefined ? undefined : yield* times.finalAt(height)
+      const finalAt = height === undefined ? undefined : yield* this.#finalAt(height)
       const lastFinalAt = times.heights && (yield* times.finalAt(times.heights.final))
       const now = yield* Clock.currentTimeMillis
       const [underCheckpoint] = yield* store.at(checkpointed)
@@ -62,6 +62,16 @@ export class Reporter {
         alarms: yield* this.#ownAlarms()
       }
     })
+
+  /** A batch may have a block that came after the last look, and the node may have gone down before the next one. */
+  readonly #finalAt = Effect.fnUntraced(function*(this: Reporter, height: number): Effect.fn.Return<number | undefined, StoreFault> {
+    const { store, times } = this.#parts
+    const { header, height: batched } = store.standing.newest
+    const noted = yield* times.finalAt(height)
+    if (noted !== undefined || height > batched) return noted
+    const lastLook = yield* times.lastLook
+    return lastLook && Math.max(lastLook, 1_000 * Number(header.timestamp))
+  })
 
   /** The height of the first block after a batch. A restart of the ledger may count the heights anew. */
   #firstAfter(number: number): Effect.Effect<number | undefined, StoreFault> {

@@ -8,6 +8,7 @@ import type { RollupConfig } from "../../chains/JoinFile.ts"
 import { gwei } from "../../domain/AmountText.ts"
 import { type Condition, cureOf, explainCondition } from "../../domain/Condition.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { pausedAfter } from "../../domain/source/Pause.ts"
 import { isOverdue } from "../../domain/source/PlannedWait.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Informant } from "./Progress.ts"
@@ -21,6 +22,8 @@ export interface Evidence {
   readonly validators: ReadonlyArray<Informant>
   /** The other conditions of the summary. */
   readonly found: ReadonlyArray<Condition>
+  /** Whether the rollup has a source without `closeOnPause`. */
+  readonly keepsBatchOpen?: boolean
 }
 
 interface Cause {
@@ -107,6 +110,15 @@ function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest
   }
 }
 
+function* pauseCauses({ config, keepsBatchOpen, summary }: Evidence, { stage }: Oldest): Generator<Cause> {
+  if (!keepsBatchOpen || stage !== "unbatched" || (summary.progress.quietFor ?? 0) < pausedAfter(config)) return
+  yield {
+    text: "the chain has paused, and this rollup closes a batch only when a later block comes",
+    cure: "The team must send a transaction on the chain, or set `source.closeOnPause` as \"When the chain pauses\" in " +
+      "docs/rollup/sources.md says."
+  }
+}
+
 /** Whom to ask if the causes above are not the whole story. */
 const nextSteps = {
   unbatched: "The validators' operators should look at their pages, and at their nodes of the chain.",
@@ -126,6 +138,7 @@ const causesOf = (evidence: Evidence, oldest: Oldest): ReadonlyArray<Cause> => {
   return [
     ...off === undefined ? [] : [{ text: explainCondition(off), cure: cureOf(off) }],
     ...validatorCauses(evidence.validators, oldest),
+    ...pauseCauses(evidence, oldest),
     ...l1Causes(evidence, oldest)
   ].slice(0, mostCauses)
 }

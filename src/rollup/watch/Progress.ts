@@ -61,7 +61,10 @@ export const progressOf = (reading: Reading, settling: Settling, told: Told): Pr
   const { ledgerWait, plannedWait, termsChanges = [], validators } = told
   const { checkpointedBlock, settledBlock: tip, settledHeight } = settling
   const reports = validators.flatMap(({ report }) => report ?? [])
-  const seeing = reports.filter(({ isBlind, oldest }) => !isBlind || oldest !== null)
+  // A block that waited when a validator fell silent still waits. But that none waited then says nothing about now.
+  const seeing = validators.flatMap(({ isSilent, report }) => {
+    return report !== undefined && (report.oldest !== null || !(report.isBlind || isSilent)) ? [report] : []
+  })
   const stated = highest([ledgerWait, ...seeing.map(({ oldest }) => oldest?.waited ?? 0)])
   const hasCheckpoint = checkpointedBlock > tip
   // A reverted checkpoint may have had blocks that the chain has dropped. Then nothing waits.

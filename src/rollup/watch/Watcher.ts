@@ -100,7 +100,8 @@ export class Watcher {
     const termsChanges = terms?.changes.map(({ fromBatch }) => fromBatch)
     const summary = summarize(reading, config, { ...told, termsChanges, plannedWait: this.#plannedWait(read, config) })
     const found = conditionsOf(summary, config, this.#raised)
-    const evidence = { reading, summary, config, found, validators: told.validators }
+    const keepsBatchOpen = join.source !== undefined && !join.source.closeOnPause
+    const evidence = { reading, summary, config, found, keepsBatchOpen, validators: told.validators }
     const overdue = findOverdue(evidence, this.#raised.includes("SettlementOverdue"))
     return { reading, summary, conditions: [...overdue, ...found] }
   })

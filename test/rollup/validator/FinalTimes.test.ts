@@ -1,9 +1,10 @@
 import { assert, it } from "@effect/vitest"
-import { Clock, Effect } from "effect"
+import { Clock, Effect, Stream } from "effect"
 import { SqlClient } from "effect/sql"
 import { TestClock } from "effect/testing"
 import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
 import { FinalTimes } from "../../../src/rollup/validator/FinalTimes.ts"
+import { Reporter } from "../../../src/rollup/validator/Reporter.ts"
 
 const minute = 60_000
 
@@ -33,7 +34,7 @@ const test = (name, body) =>
         }
       })
       const finalAt = (height) => Effect.map(Effect.flatMap(open, (times) => times.finalAt(height)), (at) => at && at / minute)
-      yield* Effect.gen(() => body({ node, look, pass, finalAt }))
+      yield* Effect.gen(() => body({ node, open, look, pass, finalAt }))
     }).pipe(Effect.provide(layerSqlite(":memory:"))))
 
 test("a block counts from the end of a stall of finality", function*({ finalAt, node, pass }) {
@@ -82,4 +83,18 @@ test("the blocks after a rollback do not inherit the times of the dropped ones",
   Object.assign(node, { made: node.made.slice(0, 10), fork: "new " })
   yield* pass(3)
   assert.deepStrictEqual([yield* finalAt(1), yield* finalAt(12), yield* finalAt(13)], [1, 63, undefined])
+})
+
+test("a batched block waits, also if the node goes down before the next look", function*({ node, open, pass }) {
+  yield* pass(2)
+  const times = yield* open
+  yield* times.look(1)
+  yield* pass(1, { looks: false })
+  const batches = [2, 3].map((height, number) => ({ height, header: { number, timestamp: BigInt(60 * node.made[height]) } }))
+  const at = (...numbers) => Effect.succeed(batches.filter((_, number) => numbers.includes(number)))
+  const store = { at, standing: { newest: batches[1] } }
+  const { report } = new Reporter({ store, times, alarms: { changes: Stream.empty }, providers: "" })
+  yield* pass(90, { looks: false, grows: false })
+  const oldestAfter = (settled) => Effect.map(report({ settled, checkpointed: settled }), ({ oldest }) => oldest)
+  assert.deepStrictEqual([yield* oldestAfter(0), yield* oldestAfter(1)], [{ height: 3, waited: 90 * minute }, null])
 })

@@ -27,7 +27,8 @@ const idle = { head: { number: 4, registeredAt: start }, headId: 4, idleSince: 0
 const look = (validators, changes = {}, wasOverdue = false) => {
   const reading = { ...readingOf(changes), settledHeight: 104 }
   const summary = summaryOf({ ...changes, settledHeight: 104, told: { validators } })
-  const [alarm] = findOverdue({ reading, summary, config, validators, found: conditionsOf(summary, config) }, wasOverdue)
+  const { keepsBatchOpen } = changes
+  const [alarm] = findOverdue({ reading, summary, config, validators, keepsBatchOpen, found: conditionsOf(summary, config) }, wasOverdue)
   return { ...summary.progress, alarm: alarm && `${explainCondition(alarm)}. ${cureOf(alarm)}` }
 }
 
@@ -57,6 +58,11 @@ describe("the wait", () => {
 
   it("is unknown if only a validator without the settled batch answers", () => {
     expect(look([validator("a", null, { isBlind: true })], idle).wait).toBeNull()
+  })
+
+  it("is unknown once all validators are silent, unless a block waited already", () => {
+    const waitAfter = (hours) => look([{ ...validator("a", hours), isSilent: true }], idle).wait
+    expect([waitAfter(null), waitAfter(3)]).toEqual([null, 3 * hour])
   })
 
   it("does not reach back before the deployment", () => {
@@ -99,6 +105,13 @@ describe("the alarm", () => {
     const { alarm } = look(validators, changes)
     expect(alarm).toMatch(text)
     expect(alarm).not.toContain("\u001b")
+  })
+
+  it("names `closeOnPause` if a rollup lacks it, and its chain has paused", () => {
+    const isNamed = (keepsBatchOpen, quietFor) => {
+      return look([validator("a", 3, { newestBatch: 4, quietFor })], { ...idle, keepsBatchOpen }).alarm.includes("closeOnPause")
+    }
+    expect([isNamed(true, hour), isNamed(true, 0), isNamed(false, hour)]).toEqual([true, false, false])
   })
 
   it("blames no silent validator while provers can read another", () => {
