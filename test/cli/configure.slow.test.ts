@@ -36,6 +36,7 @@ it.live("a wrong or missing answer gets its reason, and leaves no file", () =>
       [`${sound} --worker-cost 0.001ETH`, /--worker-cost derives the price, and --price states it/],
       [`--worker-cost 0ETH --l1 ${l1} --source ${chain}`, /--worker-cost.*more than 0/],
       [`--worker-cost 3 --l1 ${l1} --source ${chain}`, /--worker-cost.*unit/],
+      [`--worker-cost 1000000000000000000ETH --l1 ${l1} --source ${chain}`, /--worker-cost.*too large for the contracts/],
       [`${sound} --strangers maybe`, /--strangers.*yes or no/],
       [`${folder}/b.json`, /b.json: the file does not exist/],
       [`${folder}/a.key`, /a.key looks like a secret key/],

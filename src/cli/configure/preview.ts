@@ -1,11 +1,12 @@
 /**
  * What follows from the answers to `lignum configure`, before it writes them.
  */
-import { Effect, type FileSystem } from "effect"
+import { Effect, type FileSystem, Schema } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { assumedSpeed } from "../../domain/source/Sizing.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import type { Fact } from "../../rollup/config/Fact.ts"
 import { applyMarket } from "../../rollup/config/MarketChecks.ts"
@@ -27,10 +28,12 @@ export const withWorkerPrice = Effect.fnUntraced(function*(
   draft: RollupFile,
   keys: string,
   hourlyCost: bigint
-): Effect.fn.Return<RollupFile> {
+): Effect.fn.Return<RollupFile, ConfigurationUnusable> {
   const speed = { ...assumedSpeed, ...yield* readSpeed(keys) }
-  const floor = ProverPrice.make(priceForWorkers(hourlyCost, speed, draft.blockGas, draft.parameters.shares))
-  return { ...draft, price: { ...draft.price, floor } }
+  const floor = priceForWorkers(hourlyCost, speed, draft.blockGas, draft.parameters.shares)
+  if (Schema.is(ProverPrice)(floor)) return { ...draft, price: { ...draft.price, floor } }
+  const reason = "it gives a price that is too large for the contracts. Check its unit, and the manifest's `gasPerSecond`"
+  return yield* new ConfigurationUnusable({ path: "--worker-cost", reason })
 })
 
 /** Fails if the contracts would refuse the values. */
