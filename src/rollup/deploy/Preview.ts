@@ -2,6 +2,7 @@
  * What a rollup's team learns before a deployment sends anything.
  */
 import { Context, Duration, Effect, type FileSystem } from "effect"
+import { readJoinFile } from "../../chains/JoinFile.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
 import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
@@ -25,6 +26,9 @@ import type { Fact } from "../config/Fact.ts"
 import { marketWarnings } from "./MarketWarnings.ts"
 import type { CreationCost } from "./Rehearsal.ts"
 import { sourceWarning } from "./SourceReview.ts"
+
+const withoutCuts = "this turns `source.closeOnPause` off. If a pause has ever ended a batch, a validator with the new " +
+  "join.json takes that batch for a fork, and stops. Remove the field, unless the chain has never paused"
 
 export interface Preview {
   readonly isDeployed: boolean
@@ -96,6 +100,12 @@ function* factsOf({ file, options }: Deployable, cost: CreationCost): Generator<
   if (first !== undefined) yield ["starts at", `block ${first.height}`, first.hash]
 }
 
+const cutWarnings = ({ at }: Deployable): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> =>
+  Effect.match(readJoinFile(at("join.json")), {
+    onFailure: () => [],
+    onSuccess: ({ source }) => source?.closeOnPause ? [withoutCuts] : []
+  })
+
 /** @param cost undefined if the contracts are deployed already */
 export const showPreview = (
   rollup: Deployable,
@@ -123,6 +133,7 @@ export const showPreview = (
       ...forecast.warnings,
       ...cost === undefined ? [] : yield* likelyMistakes(file, rollup.at),
       ...warningsOf(file),
+      ...file.source?.closeOnPause === false ? yield* cutWarnings(rollup) : [],
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
       ...baseFee === undefined ? [] : marketWarnings(file, baseFee),
       ...sharingWarnings(file),

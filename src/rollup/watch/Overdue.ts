@@ -74,6 +74,17 @@ function* validatorCauses(validators: ReadonlyArray<Informant>, { stage }: Oldes
   }
 }
 
+/** One validator suffices for the alarm. If the others see no such wait, it may be the one that is wrong. */
+function* minorityCauses({ summary: { progress }, validators }: Evidence): Generator<Cause> {
+  const seeing = validators.filter(({ report }) => report !== undefined && !report.isBlind)
+  const late = seeing.filter(({ report }) => (report?.oldest?.waited ?? 0) > progress.plannedWait)
+  if (late.length === 0 || 2 * late.length >= seeing.length) return
+  yield {
+    text: `that wait is only known at ${namesOf(late)}`,
+    cure: `The operator of ${namesOf(late)} should compare its clock and its node with those of the other validators.`
+  }
+}
+
 const stopsBlocks = (condition: Condition, { stage }: Oldest): boolean => {
   if (condition._tag === "PayerRunningOut") return condition.left === null
   return stage === "checkpointed" && (condition._tag === "FundRunningOut" || condition._tag === "FeesUnpaid")
@@ -138,6 +149,7 @@ const causesOf = (evidence: Evidence, oldest: Oldest): ReadonlyArray<Cause> => {
   return [
     ...off === undefined ? [] : [{ text: explainCondition(off), cure: cureOf(off) }],
     ...validatorCauses(evidence.validators, oldest),
+    ...minorityCauses(evidence),
     ...pauseCauses(evidence, oldest),
     ...l1Causes(evidence, oldest)
   ].slice(0, mostCauses)

@@ -7,6 +7,7 @@ import { toHex } from "viem/utils"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { expectKeysOf } from "../../../src/prover/node/ProofPorts.ts"
+import { ShowPreview } from "../../../src/rollup/deploy/Preview.ts"
 import { live } from "../deploying.ts"
 
 const word = (number) => toHex(number, { size: 32 })
@@ -40,6 +41,10 @@ live("a new join.json has `closeOnPause` and `settleWithin`, and one of 0.4.0 ge
 
     configureSource(its, { closeOnPause: true })
     assert.deepStrictEqual(yield* deployed, fresh)
+
+    configureSource(its, { closeOnPause: false })
+    const warned = Effect.provideService(ShowPreview, ({ warnings }) => Effect.die(warnings.join()))
+    assert.include(yield* Effect.catchDefect(warned(deployed), Effect.succeed), "turns `source.closeOnPause` off")
   }))
 
 live("where a node's keys differ from those in its file, L1 decides, and the node waits for it", (its) =>

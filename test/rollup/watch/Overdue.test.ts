@@ -98,6 +98,7 @@ describe("the alarm", () => {
     ["no batch", [validator("a", 3, { newestBatch: 4, ...alarms("SourcePruned") })], idle, /in no batch yet; SourcePruned at a: its .*operator of a/],
     ["no witness", [validator("a", 3, alarms("WitnessMissing")), validator("b", 3, alarms("WitnessMissing"))], {}, /WitnessMissing at a and b: /],
     ["a silent validator", [validator("a", 3), silent], idle, /no answer comes from b\. The operator of b/],
+    ["a lone claim", [validator("a", 0.1), validator("b", 3), validator("c", null)], {}, /only known at b\. The operator of b/],
     ["an empty fund", [validator("a", 3)], { fund: 0n }, /the settlement fund holds 0 ETH.*The team must pay/],
     ["an empty account", [validator("a", 3)], { ...idle, balance: 0n }, /the paying account holds 0 ETH.*Send ether to 0x99/],
     ["no verifier", [validator("a", 3)], { hasVerifier: false }, /all verifiers are switched off.*must install a successor/]
