@@ -73,11 +73,11 @@ export class Reporter {
     return lastLook && Math.max(lastLook, 1_000 * Number(header.timestamp))
   })
 
-  /** The height of the first block after a batch. A restart of the ledger may count the heights anew. */
+  /** The height of the first block after a batch. A restart of the ledger may count heights anew, or skip some. */
   #firstAfter(number: number): Effect.Effect<number | undefined, StoreFault> {
     return Effect.map(this.#parts.store.at(number, number + 1), (found) => {
       const [batch, next] = [number, number + 1].map((each) => found.find(({ header }) => header.number === each))
-      return next?.from ?? (batch && batch.height + 1)
+      return batch === undefined ? next?.from : Math.min(batch.height + 1, next?.from ?? Infinity)
     })
   }
 
