@@ -46,8 +46,8 @@ for (const isRestarted of [false, true]) {
     const [what, before, changes, seconds, last] of [
       ["the validators have replaced its batch", 2, { final: 4, fork: 2 }, 60, 4],
       ["their nodes contradict it, before they replace it", 2, { final: 4, fork: 2 }, 10, 4],
-      ["the chain is now shorter, and has nothing to register", 2, { final: 1, fork: 1 }, 60, 0],
-      ["only the last of several is dropped", 8, { final: 7, fork: 7 }, 60, 6]
+      ["the chain is now shorter, and has no batch with that number", 2, { final: 1, fork: 1 }, 60, 1],
+      ["only the last of several is dropped", 8, { final: 7, fork: 7 }, 60, 7]
     ]
   ) {
     test(`a pending registration is cancelled ${isRestarted ? "after a restart " : ""}if ${what}`, function*(committee) {

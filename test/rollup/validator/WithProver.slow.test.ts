@@ -7,6 +7,7 @@ import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../../src/chains/ledger/RemoteLedger.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
+import { modelVerifyingKeys } from "../../../src/laboratory/ModelProofs.ts"
 import { makeOperator } from "../../../src/laboratory/Simulation.ts"
 import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
 import { ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
@@ -28,6 +29,9 @@ const startRollup = Effect.fnUntraced(function*(world, execute, keysOf = () => "
   const ledger = yield* withHttp(RemoteLedger.make(listed.map(({ url }) => url).join()))
   const programs = (model) => ({
     ...model,
+    get verifyingKeys() {
+      return modelVerifyingKeys("groth16", keysOf())
+    },
     proveBlock: (witness, ...rest) => Effect.andThen(execute(witness.header, ledger), model.proveBlock(witness, ...rest))
   })
   const operator = yield* makeOperator({ name: "prover-1", account: accountOf(0), settling, programs, proofs: { keysOf } }).pipe(

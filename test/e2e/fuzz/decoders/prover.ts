@@ -46,8 +46,8 @@ export const commandLine: Decoder = {
     ],
     use: (bytes: Uint8Array) =>
       Effect.suspend(() => {
-        const conversation = new Conversation({ start: long, prove: long, merge: long, encode: long, verify: long, cancel: long }, 0)
-        conversation.open("prove", { onAnswer: () => {}, onProgress: () => {} }, 0)
+        const conversation = new Conversation({ keys: "keys", timeouts: { start: long, cancel: long } }, 0)
+        conversation.open("prove", { within: long, remark: "" }, { onAnswer: () => {}, onProgress: () => {} }, 0)
         return Effect.mapError(Effect.fromResult(conversation.hear(Buffer.from(bytes).toString(), 1)), (reason) => new ProgramFailed({ reason }))
       })
   })
