@@ -11,6 +11,7 @@
 import { Clock, Effect, Number as Num } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
+import { day } from "../../domain/SpanText.ts"
 import type { Source, SourceFault } from "../sources/Source.ts"
 
 type Block = Pick<SourceBlock, "hash" | "height" | "timestamp">
@@ -89,7 +90,9 @@ export class FinalTimes {
       yield* Effect.ignore(Effect.flatMap(this.#block(next), (block) => this.#note(block, estimate(block))))
     }
     yield* this.#note(final, hasWatched ? now : estimate(final), now)
-    yield* sql`DELETE FROM final_time WHERE height < (SELECT max(height) FROM final_time WHERE height < ${unsettled})`
+    // A reorganisation of L1 can make settled blocks wait again, so their notes stay for a day.
+    yield* sql`DELETE FROM final_time WHERE height <
+      (SELECT max(height) FROM final_time WHERE height < ${unsettled} AND last < ${now - day})`
   })
 
   #block(height: number): Effect.Effect<Block, SourceFault> {

@@ -13,6 +13,8 @@ class Node {
   made = [0]
   unfinal = 0
   fork = ""
+  /** The first block that L1 has not settled. */
+  unsettled = 1
   finalHeight = Effect.sync(() => this.made.length - 1 - this.unfinal)
   head = Effect.suspend(() => this.block(this.made.length - 1))
   block = (height) => Effect.succeed({ height, hash: this.fork + height, timestamp: BigInt(60 * this.made[height]) })
@@ -25,7 +27,7 @@ const test = (name, body) =>
       const node = new Node()
       /** Each look is that of a new process. */
       const open = FinalTimes.open(sql, node)
-      const look = Effect.flatMap(open, (times) => times.look(1))
+      const look = Effect.flatMap(open, (times) => times.look(node.unsettled))
       const pass = Effect.fnUntraced(function*(minutes, { looks = true, grows = true } = {}) {
         for (let i = 0; i < minutes; i++) {
           yield* TestClock.adjust(minute)
@@ -97,4 +99,14 @@ test("a batched block waits, also if the node goes down before the next look", f
   yield* pass(90, { looks: false, grows: false })
   const oldestAfter = (settled) => Effect.map(report({ settled, checkpointed: settled }), ({ oldest }) => oldest)
   assert.deepStrictEqual([yield* oldestAfter(0), yield* oldestAfter(1)], [{ height: 3, waited: 90 * minute }, null])
+})
+
+test("a settled block keeps its time for a day, in case L1 takes its update back", function*({ finalAt, node, pass }) {
+  yield* pass(60)
+  node.unsettled = 50
+  yield* pass(1)
+  assert.strictEqual(yield* finalAt(10), 10)
+  yield* pass(1_500, { looks: false })
+  yield* pass(1)
+  assert.strictEqual(yield* finalAt(10), 49)
 })
