@@ -36,7 +36,7 @@ export interface PauseParts {
 }
 
 export interface Extras {
-  /** Whether the newest closed batch may get a checkpoint, whatever its number. */
+  /** Whether the newest closed batch may get a checkpoint, even if its number is no multiple of the interval. */
   readonly isOverdue: boolean
   /** It stands in the place of all stored batches from its number on. */
   readonly cut: Batch | undefined
