@@ -9,10 +9,11 @@ import { approvalOf, reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openJoin } from "../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../rollup/creation/VerifierCode.ts"
 import { readValidatorKey } from "../rollup/ValidatorKeyFile.ts"
-import { builtKeys, join, proposalFile, readProposal } from "./deciding.ts"
+import { builtKeys, proposalFile, readProposal } from "./deciding.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { withL1Client } from "../chains/l1/L1Client.ts"
 import { requiredL1Flag } from "./urlFlags.ts"
+import * as Shared from "./sharedFlags.ts"
 
 /** Effect's prompts write to standard output, which is the approval's file here. */
 const askForConsent = Effect.callback<void, DecisionRefused>((resume) => {
@@ -32,8 +33,8 @@ export const approve = Command.make(
   "approve",
   {
     file: proposalFile,
-    keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's secret key")),
-    join,
+    keyFile: Shared.validatorKeyFile,
+    join: Shared.join,
     l1: requiredL1Flag,
     keys: builtKeys,
     yes: Flag.Boolean("yes").pipe(Flag.withDescription("Sign without asking"), Flag.withDefault(false))

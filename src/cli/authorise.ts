@@ -12,12 +12,13 @@ import { openSigner } from "../chains/l1/account/Signer.ts"
 import { identityFile, makeDataFolder } from "../prover/node/NodeFiles.ts"
 import { hintDomain, hintSecretOf } from "../prover/node/Ports.ts"
 import { configuration, readConfiguration } from "./configuration.ts"
+import * as Shared from "./sharedFlags.ts"
 
 export const authorise = Command.make(
   "authorise",
   {
     ...configuration,
-    keyFile: Flag.String("key-file").pipe(
+    keyFile: Shared.accountKeyFile.pipe(
       Flag.withDescription("Sign with the key in this file (default: print what to sign)"),
       Flag.optional
     )
@@ -42,6 +43,6 @@ export const authorise = Command.make(
 ).pipe(
   Command.withExamples([
     { command: "lignum authorise --config prover.json", description: "Print the typed data (EIP-712) to sign with the account's wallet" },
-    { command: "lignum authorise --config prover.json --key-file account.key", description: "Sign with a key file, and print the signature" }
+    { command: "lignum authorise --config prover.json --account-key-file account.key", description: "Sign with a key file, and print the signature" }
   ])
 )

@@ -29,7 +29,7 @@ export const claim = Command.make(
     const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
     const { payee } = yield* onL1(readFunds(contracts, prover))
     if (payee === prover && earnings !== prover) {
-      const flags = [...flagsOf(given), ...Option.toArray(given.keyFile).flatMap((file) => ["--key-file", file])]
+      const flags = [...flagsOf(given), ...Option.toArray(given.keyFile).flatMap((file) => ["--account-key-file", file])]
       return yield* new EarningsNotNamed({ prover, earnings, register: shellCommand("lignum", "register", ...flags) })
     }
     const drawn = yield* onL1(claimCredit(contracts, prover))

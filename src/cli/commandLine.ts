@@ -3,7 +3,8 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Console, Effect, Exit, Layer } from "effect"
-import { CliError, CliOutput, Command, type HelpDoc } from "effect/cli"
+import { CliError, CliOutput, Command, type HelpDoc, TerminalCapabilities } from "effect/cli"
+import { styleText } from "node:util"
 import packageJson from "../../package.json" with { type: "json" }
 import { AskPassword } from "../platform/config/AskPassword.ts"
 import { nearest } from "../platform/config/Nearest.ts"
@@ -25,11 +26,16 @@ export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
   return error instanceof CliError.ShowHelp ? (error.errors.length === 0 ? 0 : 2) : exitCodeOf(exit)
 }
 
-/** The flag that was probably meant, if it is one of those for a node's configuration that no help lists. */
+/** The flag that was probably meant, if it has a longer name, or is one for a node's configuration that no help lists. */
 const meantField = Effect.fnUntraced(function*(error: CliError.NonShowHelpErrors, { flags }: HelpDoc.HelpDoc) {
-  if (error._tag !== "UnrecognizedOption" || error.suggestions.length > 0 || !flags.some(({ name }) => name === "l1-key-file")) return ""
+  if (error._tag !== "UnrecognizedOption" || error.suggestions.length > 0) return ""
+  const typed = error.option.replace(/^-+/, "")
+  const listed = flags.map(({ name }) => name)
+  const longer = listed.find((name) => name.endsWith(`-${typed}`))
+  if (longer !== undefined) return ` Did you mean this? --${longer}`
+  if (!listed.includes("l1-key-file") || !listed.includes("data")) return ""
   const { nodeFields } = yield* Effect.promise(() => import("../prover/node/NodeConfig.ts"))
-  const meant = nearest(error.option.replace(/^-+/, ""), nodeFields.map(({ flag }) => flag))
+  const meant = nearest(typed, nodeFields.map(({ flag }) => flag))
   return meant === undefined ? "" : ` Did you mean this? --${meant}`
 })
 
@@ -42,9 +48,20 @@ const messageOf = (error: CliError.NonShowHelpErrors, mask: Mask): string =>
     (_, expected: string) => `Expected ${inPlainWords(expected)}`
   )
 
+/** Effect gives no title to a list whose commands are all in groups, and scripts look for that title. */
+const groupedHelp = Effect.fnUntraced(function*(help: HelpDoc.HelpDoc, firstGroup: string) {
+  const { canColor } = yield* TerminalCapabilities.TerminalCapabilities
+  const lines = CliOutput.defaultFormatter({ colors: canColor }).formatHelpDoc(help).split("\n")
+  const title = canColor ? styleText("bold", "SUBCOMMANDS") : "SUBCOMMANDS"
+  return lines.toSpliced(lines.findIndex((line) => line.includes(firstGroup)), 0, title).join("\n")
+})
+
 /** Answers an invalid invocation with one sentence instead of the full help. */
 const presenter = (mask: Mask) => CliOutput.layerPresenter({
   present: Effect.fnUntraced(function*(event) {
+    if (event._tag === "Help" && event.helpDoc.subcommands?.[0]?.group !== undefined) {
+      return yield* Console.log(yield* groupedHelp(event.helpDoc, event.helpDoc.subcommands[0].group))
+    }
     if (event._tag !== "InvalidInvocation") return yield* CliOutput.defaultPresenter.present(event)
     const faults = yield* Effect.forEach(
       event.errors,

@@ -4,21 +4,39 @@
 import { Effect, Option, Record } from "effect"
 import { Flag } from "effect/cli"
 import { existsSync } from "node:fs"
-import { ConfigFlags } from "../prover/node/ConfigFlags.ts"
+import { ConfigFlags, flagNameOf } from "../prover/node/ConfigFlags.ts"
 import { lacksSecretFile, type NodeConfig, nodeFields, readNodeConfig, readSources } from "../prover/node/NodeConfig.ts"
 import { type Field, isSwitch } from "../platform/config/ConfigurationFields.ts"
 import { isDatabaseUrl } from "../prover/store/DatabaseUrl.ts"
+import * as Shared from "./sharedFlags.ts"
+import { urlList } from "./urlFlags.ts"
 
 /** Fields whose flags the help of each command shows. `lignum config fields` lists all. */
 const usual: ReadonlyArray<string> = ["join", "data", "l1.url", "l1.keyFile"]
 
-const flagOf = (field: Field): Flag.Flag<Option.Option<string>> => {
-  const flag = (isSwitch(field) ? Flag.map(Flag.Boolean(field.flag), String) : Flag.String(field.flag)).pipe(Flag.withDescription(field.description))
-  return Flag.optional(usual.includes(field.name) ? flag : Flag.withHidden(flag))
+export type FieldFlag = Flag.Flag<Option.Option<string>>
+
+const urls = (flag: Flag.Flag<string>): FieldFlag => Flag.map(urlList(flag), Option.fromUndefinedOr)
+
+/** The fields whose flags are also known to commands without a node's configuration. */
+const sharedFlags: Readonly<Record<string, FieldFlag>> = {
+  "l1.url": urls(Shared.l1),
+  "ledger.url": urls(Shared.ledger),
+  "l1.passwordFile": Flag.optional(Shared.l1PasswordFile),
+  "proving.keys": Flag.optional(Flag.withAlias(Shared.keys, "proving-keys"))
+}
+
+const ownFlag = (field: Field): FieldFlag => {
+  return Flag.optional(isSwitch(field) ? Flag.map(Flag.Boolean(field.flag), String) : Flag.String(field.flag))
+}
+
+const flagOf = (field: Field): FieldFlag => {
+  const flag = Flag.withDescription(sharedFlags[field.name] ?? ownFlag(field), field.description)
+  return usual.includes(field.name) ? flag : Flag.withHidden(flag)
 }
 
 export const configuration = {
-  config: Flag.String("config").pipe(
+  config: Shared.config.pipe(
     Flag.withDescription("Configuration file (default prover.json); see `lignum config fields`"),
     Flag.optional
   ),
@@ -30,7 +48,9 @@ export const configurationOrOperator = {
   ...configuration,
   fields: {
     ...configuration.fields,
-    join: Flag.String("join").pipe(Flag.withDescription("Rollup's join.json. A postgres:// URL here works like --database-file"), Flag.optional)
+    // `node` and `jobs replay` have a `--keys` that needs no configuration.
+    "proving.keys": Flag.String("proving-keys").pipe(Flag.withHidden, Flag.optional),
+    join: Shared.join.pipe(Flag.withDescription("Rollup's join.json. A postgres:// URL here works like --database-file"), Flag.optional)
   },
   joinFile: Flag.String("database-file").pipe(
     Flag.withAlias("join-file"),
@@ -72,7 +92,7 @@ export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string
   ...Option.toArray(fileOf({ config, fields })).flatMap((file) => ["--config", file]),
   ...nodeFields.flatMap((field) =>
     Option.toArray(fields[field.name] ?? Option.none()).flatMap((text) =>
-      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [`--${field.flag}`, mayBeSecret(field, text) ? "YOUR_VALUE" : text]
+      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [flagNameOf(field), mayBeSecret(field, text) ? "YOUR_VALUE" : text]
     )
   )
 ]

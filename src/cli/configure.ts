@@ -32,9 +32,10 @@ import { InitStopped, type Step } from "./init/questions.ts"
 import { toStderr } from "./log.ts"
 import { printLines, table } from "./output.ts"
 import { sourceVariable } from "./urlFlags.ts"
+import * as Shared from "./sharedFlags.ts"
 
-const text = <A>(name: string, description: string, usual: A): Flag.Flag<string | A> =>
-  Flag.String(name).pipe(Flag.withDescription(description), Flag.withDefault(usual))
+const text = <A>(flag: Flag.Flag<string>, description: string, usual: A): Flag.Flag<string | A> =>
+  flag.pipe(Flag.withDescription(description), Flag.withDefault(usual))
 
 const flags = {
   validators: Argument.String("validators").pipe(
@@ -42,10 +43,10 @@ const flags = {
     Argument.atLeast(1)
   ),
   ...questionFlags,
-  finality: text("finality", "For a chain without the tag \"finalized\": safe, latest or a depth", undefined),
-  config: text("config", "File to write (default rollup.json)", "rollup.json"),
-  keyFile: text("key-file", "Key of the paying account, made if it does not exist (default l1.key)", "l1.key"),
-  passwordFile: text("password-file", "Password that encrypts this key (default: ask in a terminal)", undefined)
+  finality: text(Shared.finality, "For a chain without the tag \"finalized\": safe, latest or a depth", undefined),
+  config: text(Shared.config, "File to write (default rollup.json)", "rollup.json"),
+  keyFile: text(Flag.withAlias(Shared.l1KeyFile, "key-file"), "Key of the paying account, made if it does not exist (default l1.key)", "l1.key"),
+  passwordFile: text(Shared.l1PasswordFile, "Password that encrypts this key (default: ask in a terminal)", undefined)
 }
 type Flags = Command.Command.Config.Infer<typeof flags>
 

@@ -12,6 +12,7 @@ import { openRollup, rollupFlags } from "./deciding.ts"
 import { mayGoOn } from "./goOn.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { withSentences } from "./log.ts"
+import * as Shared from "./sharedFlags.ts"
 
 type Deciding = Effect.fn.Return<void, Error, FileSystem.FileSystem | Prompt.Environment>
 
@@ -26,16 +27,13 @@ export const decide = Command.make(
       Argument.atLeast(1)
     ),
     ...rollupFlags,
-    keyFile: optional(Flag.String("key-file"), "Key of the L1 account that pays the gas (default: that of --config)"),
-    passwordFile: optional(Flag.String("l1-password-file"), "File with the password of --key-file"),
+    keyFile: optional(Flag.withAlias(Shared.l1KeyFile, "key-file"), "Key of the L1 account that pays the gas (default: that of --config)"),
+    passwordFile: optional(Shared.l1PasswordFile, "File with the password of --l1-key-file"),
     maxFeePerGas: optional(
       typedFlag("max-fee-per-gas", AmountWithUnit),
       "Highest fee per gas (default: that of --config, or 100 gwei)"
     ),
-    replacePending: Flag.Boolean("replace-pending").pipe(
-      Flag.withDescription("Replace a stuck transaction of --key-file's account"),
-      Flag.withDefault(false)
-    )
+    replacePending: Shared.replacePending("Replace a stuck transaction of --l1-key-file's account")
   },
   Effect.fn(function*({ approvals, keyFile, maxFeePerGas, passwordFile, replacePending, ...flags }): Deciding {
     const terminal = yield* Effect.context<Prompt.Environment>()
@@ -46,7 +44,7 @@ export const decide = Command.make(
       return yield* Decide.decide({ ...files, account, maxFeePerGas, shared: !replacePending }, approvals, goOn)
     }
     if (files.config === undefined)
-      return yield* refuse("name the key of any L1 account that can pay the gas with --key-file")
+      return yield* refuse("name the key of any L1 account that can pay the gas with --l1-key-file")
     const team = yield* withTeamAccount({ ...files, config: files.config })
     yield* Decide.decide({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas }, approvals, goOn)
   }, withSentences)
@@ -57,7 +55,7 @@ export const decide = Command.make(
       description: "A second run does nothing twice"
     },
     {
-      command: "lignum decide approvals/*.json --join join.json --l1 https://l1.example --key-file l1.key",
+      command: "lignum decide approvals/*.json --join join.json --l1 https://l1.example --l1-key-file l1.key",
       description: "Any account can send a decision"
     }
   ])

@@ -10,17 +10,17 @@ import { isSafeFile, readSafeFile } from "../rollup/decisions/SafeFile.ts"
 import { findRollupFile } from "./rollupFile.ts"
 import { l1Flag } from "./urlFlags.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
+import * as Shared from "./sharedFlags.ts"
 
-const config = Flag.String("config").pipe(
+const config = Shared.config.pipe(
   Flag.withDescription("The rollup's configuration (default without --join: rollup.json)")
 )
-export const join = Flag.String("join").pipe(Flag.withDescription("The rollup's join.json"))
 
-export const rollupFlags = { config: Flag.optional(config), join: Flag.optional(join), l1: l1Flag }
+export const rollupFlags = { config: Flag.optional(config), join: Flag.optional(Shared.join), l1: l1Flag }
 
 export const proposalFile = Argument.String("file").pipe(Argument.withDescription("The file that `lignum propose` wrote"))
 
-export const builtKeys = Flag.String("keys").pipe(
+export const builtKeys = Shared.keys.pipe(
   Flag.withDescription("Refuse an upgrade to other keys than this folder's; repeatable"),
   Flag.atLeast(0)
 )

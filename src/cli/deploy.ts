@@ -2,7 +2,7 @@
  * `lignum deploy`: deploys a rollup's contracts and writes what its provers need.
  */
 import { Console, Duration, Effect, Option, Schema } from "effect"
-import { Command, Flag } from "effect/cli"
+import { Command } from "effect/cli"
 import { paceWarning } from "../domain/CheckpointPace.ts"
 import type { LivenessTerms } from "../domain/fees/Liveness.ts"
 import { turnWarning } from "../domain/ProofTimes.ts"
@@ -21,6 +21,7 @@ import { mayGoOn } from "./goOn.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
 import { nodeFor } from "./sourceNode.ts"
+import * as Shared from "./sharedFlags.ts"
 
 const withoutCeiling = "blocks that are over half full raise the prover price without limit, and the rollup's " +
   "account pays it: set `price.ceiling`, or set `price.demand` to false if users do not pay that price"
@@ -66,8 +67,8 @@ export const deploy = Command.make(
   {
     config: rollupFile,
     source: sourceFlag,
-    dryRun: Flag.Boolean("dry-run").pipe(Flag.withDescription("Check everything and print the cost, but send nothing"), Flag.withDefault(false)),
-    json: Flag.Boolean("json").pipe(Flag.withDescription("Print the content of join.json as the last line"), Flag.withDefault(false))
+    dryRun: Shared.dryRun("Check everything and print the cost, but send nothing"),
+    json: Shared.json("Print the content of join.json as the last line")
   },
   Effect.fn(function*({ config, dryRun, json, source }) {
     const context = yield* Effect.context<Effect.Services<ReturnType<typeof review>>>()

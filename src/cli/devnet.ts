@@ -14,6 +14,7 @@ import { typedFlag } from "./typedFlag.ts"
 import { toStderr } from "./log.ts"
 import { SourceRules } from "../domain/source/SourceChain.ts"
 import { ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+import * as Shared from "./sharedFlags.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
 const whole = (name: string, description: string, fallback: number, maximum: number) =>
@@ -26,15 +27,15 @@ const whole = (name: string, description: string, fallback: number, maximum: num
 const { ledger: defaults } = defaultDevnet
 
 const flags = {
-  source: Flag.String("source").pipe(
+  source: Shared.source.pipe(
     Flag.withDescription("Rehearse your own chain: URL of its node, or command:PROGRAM"),
     Flag.optional
   ),
-  finality: Flag.String("finality").pipe(
+  finality: Shared.finality.pipe(
     Flag.withDescription("With --source: finalized, safe, latest or a depth (default: by the chain)"),
     Flag.withDefault(undefined)
   ),
-  data: Flag.String("data").pipe(
+  data: Shared.data.pipe(
     Flag.withDescription("Folder to keep data in and to resume from (default: temporary)"),
     Flag.optional
   ),
@@ -43,10 +44,7 @@ const flags = {
     Flag.withDescription("Stop after this many state updates since the folder's first start"),
     Flag.optional
   ),
-  json: Flag.Boolean("json").pipe(
-    Flag.withDescription("Print only a JSON report, as the last line on exit"),
-    Flag.withDefault(false)
-  ),
+  json: Shared.json("Print only a JSON report, as the last line on exit"),
   seed: Flag.String("seed").pipe(
     Flag.withDescription(`Seed for keys, traffic and quorums (default "${defaults.seed}")`),
     Flag.withDefault(defaults.seed)
@@ -132,7 +130,7 @@ const flags = {
     Flag.withDescription("For ultrahonk: use a setup that anyone can forge proofs under"),
     Flag.withDefault(false)
   ),
-  keys: Flag.String("keys").pipe(
+  keys: Shared.keys.pipe(
     Flag.withDescription("Folder of Groth16 keys, or of a prover's command"),
     Flag.withDefault(defaultDevnet.keys)
   ),

@@ -2,13 +2,14 @@
  * `lignum doctor`: says what keeps a node from working, and how to cure it.
  */
 import { Effect } from "effect"
-import { Command, Flag } from "effect/cli"
+import { Command } from "effect/cli"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { withL1Client } from "../chains/l1/L1Client.ts"
 import type { Check } from "../prover/checks/Check.ts"
 import { allChecks } from "../prover/checks/NodeChecks.ts"
 import { configuration, nameConfiguration, readConfiguration } from "./configuration.ts"
 import { findingOf, report } from "./check/Findings.ts"
+import * as Shared from "./sharedFlags.ts"
 
 const finding = <R>({ look, ...check }: Check<R>) => ({
   ...check,
@@ -19,7 +20,7 @@ export const doctor = Command.make(
   "doctor",
   {
     ...configuration,
-    json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
+    json: Shared.json("Print one JSON object")
   },
   Effect.fn(function*({ json, ...flags }) {
     const config = yield* readConfiguration(flags)

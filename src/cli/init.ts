@@ -24,31 +24,34 @@ import { printLines } from "./output.ts"
 import { Multiaddress } from "../chains/Multiaddress.ts"
 import { expectNew, writeFiles } from "./init/newFiles.ts"
 import { urlList } from "./urlFlags.ts"
+import * as Shared from "./sharedFlags.ts"
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> => {
   return flag.pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
 }
 
-const urls = (name: string, description: string): Flag.Flag<string | undefined> => {
-  return Flag.String(name).pipe(Flag.withSchema(UrlsText), Flag.withDescription(description), urlList)
+const urls = (flag: Flag.Flag<string>, description: string): Flag.Flag<string | undefined> => {
+  return flag.pipe(Flag.withSchema(UrlsText), Flag.withDescription(description), urlList)
 }
 
 const amount = (name: string): Flag.Flag<bigint> => Flag.withSchema(Flag.String(name), AmountWithUnit)
 
 const flags = {
-  join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
-  config: Flag.String("config").pipe(
+  join: Shared.join,
+  config: Shared.config.pipe(
     Flag.withDescription("File to write (default prover.json)"),
     Flag.withDefault(usualFile)
   ),
-  l1: urls("l1", "JSON-RPC address of L1 (default: LIGNUM_L1_URL, a test chain's, or ask)"),
-  ledgerUrl: urls("ledger-url", "Server with the rollup's blocks (default: that of join.json, or ask)"),
-  keyFile: Flag.String("key-file").pipe(
+  l1: urls(Shared.l1, "JSON-RPC URL of L1 (default: LIGNUM_L1_URL, a test chain's, or ask)"),
+  ledgerUrl: urls(Shared.ledger, "Server with the rollup's blocks (default: that of join.json, or ask)"),
+  keyFile: Shared.l1KeyFile.pipe(
+    Flag.withAlias("key-file"),
     Flag.withDescription("L1 key of the node, made if it does not exist (default l1.key)"),
     Flag.withDefault("l1.key")
   ),
-  passwordFile: optional(Flag.String("password-file"), "Password that encrypts this key (default: ask in a terminal)"),
-  provingKeys: Flag.String("proving-keys").pipe(
+  passwordFile: optional(Shared.l1PasswordFile, "Password that encrypts this key (default: ask in a terminal)"),
+  provingKeys: Shared.keys.pipe(
+    Flag.withAlias("proving-keys"),
     Flag.withDescription("Use this key folder, and trust the command that it starts; repeatable"),
     Flag.atLeast(0)
   ),
@@ -130,7 +133,7 @@ export const init = Command.make(
   Command.withExamples([
     { command: "lignum init --join join.json", description: "Write prover.json and l1.key, and say what to do next" },
     {
-      command: "lignum init --join join.json --l1 https://l1.example --proving-keys keys",
+      command: "lignum init --join join.json --l1 https://l1.example --keys keys",
       description: "In a script, for a rollup whose prover is a command that you trust"
     }
   ])

@@ -10,6 +10,7 @@ import { HostUnfit, type HostSettings } from "../prover/cluster/HostSettings.ts"
 import { devnetKeysDirectory } from "../proofs/keys/CircuitManifest.ts"
 import { readDatabaseFile } from "../prover/store/DatabaseUrl.ts"
 import type { Address } from "../platform/net/SecureSocket.ts"
+import * as Shared from "./sharedFlags.ts"
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
@@ -26,7 +27,7 @@ export const joining = {
     Flag.atLeast(0)
   ),
   name: Flag.String("name").pipe(Flag.withDescription("Unique name of this host (default: the machine's)"), Flag.optional),
-  keys: Flag.String("keys").pipe(
+  keys: Shared.keys.pipe(
     Flag.withDescription("Folder of proving keys; repeatable (default: the devnet's)"),
     Flag.atLeast(0)
   ),
@@ -42,8 +43,13 @@ export const joining = {
     Flag.optional
   ),
   advertise: Flag.String("advertise").pipe(Flag.withDescription("Host name that the other hosts connect to (default: that of --listen)"), Flag.optional),
-  l1Key: Flag.String("l1-key").pipe(Flag.withDescription("File with the key of the operator's L1 account, for control hosts"), Flag.optional),
-  l1Password: Flag.String("l1-password").pipe(
+  l1Key: Shared.l1KeyFile.pipe(
+    Flag.withAlias("l1-key"),
+    Flag.withDescription("File with the key of the L1 account; a proving host needs none"),
+    Flag.optional
+  ),
+  l1Password: Shared.l1PasswordFile.pipe(
+    Flag.withAlias("l1-password"),
     Flag.withDescription("File with the password of that key, if it is encrypted (default: ask)"),
     Flag.optional
   ),

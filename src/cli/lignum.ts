@@ -11,38 +11,64 @@ type Noun =
   | { readonly description: string; readonly load: Load }
   | { readonly description: string; readonly verbs: Readonly<Record<string, Load>> }
 
-/** In the order of an operator's day, then of a rollup's. */
-const nouns: Readonly<Record<string, Noun>> = {
+type Nouns = Readonly<Record<string, Noun>>
+
+const trying: Nouns = {
   devnet: {
-    description: "Run a rollup, its L1 and prover nodes on this machine, until Ctrl-C",
+    description: "Run an L1, a rollup and its provers here; with --source, rehearse your own L2",
     load: async () => (await import("./devnet.ts")).devnet
   },
+  simulate: {
+    description: "Forecast what a rollup costs, and up to which L1 gas price it settles",
+    load: async () => (await import("./simulate.ts")).simulate
+  }
+}
+
+const proving: Nouns = {
   init: {
     description: "Write a prover's configuration from a rollup's join.json",
     load: async () => (await import("./init.ts")).init
   },
-  config: {
-    description: "Explain a node's configuration: show, fields",
-    verbs: {
-      show: async () => (await import("./config/show.ts")).configShow,
-      fields: async () => (await import("./config/fields.ts")).configFields
-    }
+  doctor: {
+    description: "Find what keeps a prover's node from working, and how to fix it",
+    load: async () => (await import("./doctor.ts")).doctor
+  },
+  price: {
+    description: "Measure a proof, and derive the lowest price that pays for it",
+    load: async () => (await import("./price.ts")).price
   },
   register: {
-    description: "Register a prover on L1 with its bond, for turns and hints",
+    description: "Post a prover's bond on L1, so that it gets turns to settle",
     load: async () => (await import("./register.ts")).register
+  },
+  authorise: {
+    description: "Sign for a node that does not hold the key of the prover's account",
+    load: async () => (await import("./authorise.ts")).authorise
   },
   node: {
     description: "Run a prover node, or one host of an operator, until it is stopped",
     load: async () => (await import("./node.ts")).node
   },
   status: {
-    description: "Show whether a running node is well, and what it does",
+    description: "Show whether a running prover node is healthy, and what it does",
     load: async () => (await import("./status.ts")).status
   },
-  doctor: {
-    description: "Find what keeps a prover's node from working, and how to fix it",
-    load: async () => (await import("./doctor.ts")).doctor
+  config: {
+    description: "Explain a prover node's settings: show, fields",
+    verbs: {
+      show: async () => (await import("./config/show.ts")).configShow,
+      fields: async () => (await import("./config/fields.ts")).configFields
+    }
+  },
+  jobs: {
+    description: "Inspect and repair proof jobs: list, show, retry, forget, replay",
+    verbs: {
+      list: async () => (await import("./jobs/list.ts")).jobsList,
+      show: async () => (await import("./jobs/show.ts")).jobsShow,
+      retry: async () => (await import("./jobs/retry.ts")).jobsRetry,
+      forget: async () => (await import("./jobs/forget.ts")).jobsForget,
+      replay: async () => (await import("./jobs/replay.ts")).jobsReplay
+    }
   },
   balance: {
     description: "Show a prover's ether, bond and credit on L1",
@@ -56,24 +82,10 @@ const nouns: Readonly<Record<string, Noun>> = {
     description: "Pay out the credit that a prover has earned",
     load: async () => (await import("./claim.ts")).claim
   },
-  price: {
-    description: "Measure a proof, and derive the lowest price that pays for it",
-    load: async () => (await import("./price.ts")).price
-  },
   updates: {
     description: "Explain a rollup's state updates on L1",
     verbs: {
       explain: async () => (await import("./updates/explain.ts")).updatesExplain
-    }
-  },
-  jobs: {
-    description: "Inspect and repair proof jobs: list, show, retry, forget, replay",
-    verbs: {
-      list: async () => (await import("./jobs/list.ts")).jobsList,
-      show: async () => (await import("./jobs/show.ts")).jobsShow,
-      retry: async () => (await import("./jobs/retry.ts")).jobsRetry,
-      forget: async () => (await import("./jobs/forget.ts")).jobsForget,
-      replay: async () => (await import("./jobs/replay.ts")).jobsReplay
     }
   },
   leave: {
@@ -84,24 +96,21 @@ const nouns: Readonly<Record<string, Noun>> = {
     description: "Return the bond of a prover that has left to its account",
     load: async () => (await import("./withdraw.ts")).withdraw
   },
-  authorise: {
-    description: "Let a prover's account vouch for the hints of its node",
-    load: async () => (await import("./authorise.ts")).authorise
-  },
+  crs: {
+    description: "Download the trusted setup that UltraHonk aggregation needs",
+    verbs: {
+      fetch: async () => (await import("./crs/fetch.ts")).crsFetch
+    }
+  }
+}
+
+const running: Nouns = {
   configure: {
-    description: "Write the rollup.json that settles an existing chain",
+    description: "Write the rollup.json for an existing L2, from your answers",
     load: async () => (await import("./configure.ts")).configure
   },
-  simulate: {
-    description: "Find up to which gas price a rollup is live, and what it costs",
-    load: async () => (await import("./simulate.ts")).simulate
-  },
-  deploy: {
-    description: "Deploy a rollup's contracts to L1, and write what its provers need",
-    load: async () => (await import("./deploy.ts")).deploy
-  },
   check: {
-    description: "Say what a rollup still lacks, with the rule that requires it",
+    description: "Test one part of a rollup: source, prover, ledger, deployment",
     verbs: {
       ledger: async () => (await import("./check/ledger.ts")).checkLedger,
       prover: async () => (await import("./check/prover.ts")).checkProver,
@@ -109,9 +118,9 @@ const nouns: Readonly<Record<string, Noun>> = {
       deployment: async () => (await import("./check/deployment.ts")).checkDeployment
     }
   },
-  validator: {
-    description: "Make a validator's key, and sign checkpoints with it",
-    load: async () => (await import("./validator.ts")).validator
+  deploy: {
+    description: "Deploy a rollup's contracts to L1, and write what its provers need",
+    load: async () => (await import("./deploy.ts")).deploy
   },
   post: {
     description: "Post a rollup's checkpoints to L1, and pay for their blocks",
@@ -122,11 +131,11 @@ const nouns: Readonly<Record<string, Noun>> = {
     load: async () => (await import("./watch.ts")).watch
   },
   locate: {
-    description: "Say where a block of the chain is on its way to L1, and when it should settle",
+    description: "Say where an L2 block is on its way to L1, and when it should settle",
     load: async () => (await import("./locate.ts")).locate
   },
   terms: {
-    description: "Change what an existing chain pays provers, and its batches: show, change",
+    description: "Set the price that an L2 pays provers, and its batch size: show, change",
     verbs: {
       show: async () => (await import("./terms/show.ts")).termsShow,
       change: async () => (await import("./terms/change.ts")).termsChange
@@ -160,12 +169,6 @@ const nouns: Readonly<Record<string, Noun>> = {
       finish: async () => (await import("./keys/finish.ts")).keysFinish
     }
   },
-  crs: {
-    description: "Get the setup that merged proofs need",
-    verbs: {
-      fetch: async () => (await import("./crs/fetch.ts")).crsFetch
-    }
-  },
   "prover-gas": {
     description: "Measure the prover gas of transactions",
     verbs: {
@@ -173,6 +176,23 @@ const nouns: Readonly<Record<string, Noun>> = {
     }
   }
 }
+
+const validating: Nouns = {
+  validator: {
+    description: "Make a key, and sign with it: create, run, approve, certify",
+    load: async () => (await import("./validator.ts")).validator
+  }
+}
+
+/** The help has a group for each kind of reader, with the commands in the order in which that reader meets them. */
+const groups: ReadonlyArray<readonly [heading: string, nouns: Nouns]> = [
+  ["to try lignum on this machine, start with `lignum devnet`", trying],
+  ["to prove for a rollup and earn its fees, start with `lignum init`", proving],
+  ["to settle your own chain, start with `lignum configure`", running],
+  ["to validate a rollup's checkpoints, start with `lignum validator create`", validating]
+]
+
+const nouns: Nouns = Object.assign({}, ...groups.map(([, nouns]) => nouns))
 
 /** Loads a noun with the verb that follows it on the command line, or else with all of its verbs. */
 const loadNoun = async (name: string, noun: Noun, nextWord = ""): Promise<Subcommand> => {
@@ -191,13 +211,14 @@ export const lignum = async (words: ReadonlyArray<string>): Promise<Subcommand> 
     if (words.some(needsAllNouns)) return loadNoun(name, noun)
     return name === words[position] ? loadNoun(name, noun, words[position + 1]) : Command.make(name)
   }
-  const commands = await Promise.all(
-    Object.entries(nouns).map(async ([name, noun]) => {
-      return Command.withDescription(await commandOf(name, noun), noun.description)
-    })
-  )
+  const described = async ([name, noun]: readonly [string, Noun]): Promise<Subcommand> => {
+    return Command.withDescription(await commandOf(name, noun), noun.description)
+  }
+  const commands = await Promise.all(groups.map(async ([group, nouns]) => {
+    return { group, commands: await Promise.all(Object.entries(nouns).map(described)) }
+  }))
   return Command.make("lignum").pipe(
-    Command.withDescription("Prove a rollup's blocks and settle them on L1"),
+    Command.withDescription("Prove an L2's blocks and settle them on L1"),
     Command.withSubcommands(commands)
   )
 }

@@ -20,6 +20,7 @@ import { makeWatcher } from "../rollup/watch/Watcher.ts"
 import { withSentences } from "./log.ts"
 import { json, print } from "./output.ts"
 import { l1Flag } from "./urlFlags.ts"
+import * as Shared from "./sharedFlags.ts"
 
 class CannotLocate extends Schema.TaggedError<CannotLocate>()("CannotLocate", { message: Schema.String }) {}
 
@@ -57,7 +58,7 @@ export const locate = Command.make(
   "locate",
   {
     given: Argument.String("block").pipe(Argument.withDescription("The number of a block of the chain")),
-    path: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json (default join.json)"), Flag.withDefault("join.json")),
+    path: Shared.join.pipe(Flag.withDescription("The rollup's join.json (default join.json)"), Flag.withDefault("join.json")),
     l1: l1Flag,
     json
   },

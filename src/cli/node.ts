@@ -1,15 +1,25 @@
 /**
  * `lignum node`: runs a prover node, or one host of an operator, until it is stopped.
  */
-import { Duration, Effect, Option, Record, type Scope } from "effect"
+import { Duration, Effect, Option, Record, type Scope, Struct } from "effect"
 import { Command, Flag } from "effect/cli"
 import { HostUnfit } from "../prover/cluster/HostSettings.ts"
 import { useLittleMemory } from "../platform/process/Memory.ts"
 import { tellServiceManager } from "../platform/process/ServiceManager.ts"
-import { configurationOrOperator, fileOf, nameConfiguration, namesNode, readConfiguration, splitJoin, type Configuration } from "./configuration.ts"
+import {
+  configurationOrOperator,
+  type FieldFlag,
+  fileOf,
+  nameConfiguration,
+  namesNode,
+  readConfiguration,
+  splitJoin,
+  type Configuration
+} from "./configuration.ts"
 import { asFields, isJoining, type Joining, joining, settingsOf } from "./joining.ts"
 import { withServerLog } from "./log.ts"
 import { endAtSecondSignal } from "./signals.ts"
+import * as Shared from "./sharedFlags.ts"
 
 /** Time limit for stopping after the parent process is gone, in milliseconds. No one else would kill a node that hangs. */
 const orphanTimeout = 10_000
@@ -66,11 +76,10 @@ export const node = Command.make(
   "node",
   {
     ...configurationOrOperator,
+    // A joining host has no configuration and yet a key, so `joining` has these two flags.
+    fields: Struct.omit(configurationOrOperator.fields as Record<string, FieldFlag>, ["l1.keyFile", "l1.passwordFile"]),
     ...joining,
-    json: Flag.Boolean("json").pipe(
-      Flag.withDescription("Write the log to standard output, one JSON object per line"),
-      Flag.withDefault(false)
-    ),
+    json: Shared.json("Write the log to standard output, one JSON object per line"),
     attached: Flag.Boolean("attached").pipe(
       Flag.withDescription("Stop when standard input closes, as when the parent process dies"),
       Flag.withDefault(false)

@@ -2,10 +2,10 @@
  * What commands print: text for people, or one JSON object for programs.
  */
 import { Console } from "effect"
-import { Flag } from "effect/cli"
 import { plainText } from "../platform/errors/PlainText.ts"
+import * as Shared from "./sharedFlags.ts"
 
-export const json = Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
+export const json = Shared.json()
 
 /** Prints each text as one line, even if the text quotes a line break. */
 export const printLines = (lines: ReadonlyArray<string>) => Console.log(lines.map(plainText).join("\n"))

@@ -8,6 +8,7 @@ import { headOf } from "../chains/l1/view/Head.ts"
 import { hostNamesFlag, serverFlags } from "./serverFlags.ts"
 import { withServerLog } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
+import * as Shared from "./sharedFlags.ts"
 
 export const post = Command.make(
   "post",
@@ -17,7 +18,7 @@ export const post = Command.make(
       Flag.withDescription("Pay for no blocks, as a standby under another account must"),
       Flag.withDefault(false)
     ),
-    data: Flag.String("data").pipe(
+    data: Shared.data.pipe(
       Flag.withDescription("Keep the day's costs in this folder (default: that of rollup.json)"),
       Flag.optional,
       Flag.map(Option.getOrUndefined)

@@ -19,9 +19,10 @@ import { typedFlag } from "./typedFlag.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
 import { type L1Client, withL1Client } from "../chains/l1/L1Client.ts"
+import * as Shared from "./sharedFlags.ts"
 
 const output = {
-  out: Flag.String("out").pipe(Flag.withDescription("File for the proposal")),
+  out: Shared.out.pipe(Flag.withDescription("File for the proposal")),
   validFor: typedFlag("valid-for", PositiveDuration).pipe(
     Flag.withDescription("Time to approve and send the decision (default: 7 days)"),
     Flag.withDefault(Duration.days(7))

@@ -14,11 +14,12 @@ import { budgetInMemory } from "../chains/l1/account/GasBudget.ts"
 import type { PaidContracts, RollupContracts } from "../chains/l1/account/Registration.ts"
 import { type Configuration, configuration, readConfiguration } from "./configuration.ts"
 import { typedFlag } from "./typedFlag.ts"
+import * as Shared from "./sharedFlags.ts"
 
 /** The node's key is not that of the prover's account. */
 class ProversKeyMissing extends Schema.TaggedError<ProversKeyMissing>()("ProversKeyMissing", { account: Address }) {
   override get message() {
-    return `the node does not have the key of its prover's account ${this.account}: run this command with --key-file where that key is`
+    return `the node does not have the key of its prover's account ${this.account}: run this command with --account-key-file where that key is`
   }
 }
 
@@ -27,7 +28,7 @@ class ProvidersSilent extends Schema.TaggedError<ProvidersSilent>()("ProvidersSi
   override readonly [Runtime.errorExitCode] = 1
 
   override get message() {
-    return `${this.reasons.join("; ")}. Run this again later, or name another provider with --l1-url`
+    return `${this.reasons.join("; ")}. Run this again later, or name another provider with --l1`
   }
 }
 
@@ -43,14 +44,11 @@ export const watchedProver = {
 /** Flags of commands that send a transaction. */
 export const proverAccount = {
   ...configuration,
-  keyFile: Flag.String("key-file").pipe(
+  keyFile: Shared.accountKeyFile.pipe(
     Flag.withDescription("Use the account of the key in this file (default: the node's)"),
     Flag.optional
   ),
-  replacePending: Flag.Boolean("replace-pending").pipe(
-    Flag.withDescription("Outbid the account's pending transaction once it is late, even the node's"),
-    Flag.withDefault(false)
-  )
+  replacePending: Shared.replacePending("Outbid the account's pending transaction once it is late, even the node's")
 }
 
 /** Reads the rollup's contracts, and checks that one of the L1 providers works. */

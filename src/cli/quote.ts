@@ -12,6 +12,7 @@ import { typedFlag } from "./typedFlag.ts"
 import { quoteVariable } from "../chains/UrlsVariable.ts"
 import { required } from "./urlFlags.ts"
 import { printLines } from "./output.ts"
+import * as Shared from "./sharedFlags.ts"
 
 const isWebAddress = Schema.makeFilter((text: string) =>
   (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8645"
@@ -89,7 +90,7 @@ export const quote = Command.make(
       Flag.withDescription("Execution gas, if the rollup charges for execution"),
       Flag.optional
     ),
-    json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line; amounts are wei"), Flag.withDefault(false))
+    json: Shared.json("Print one JSON object as the last line; amounts are wei")
   },
   Effect.fn(function*({ blocks, executionGas, highestSignal, json, overdue, proverGas, rpc }) {
     const answer = yield* callOverHttp(FeeControllerRpcs, rpc, (fees) =>

@@ -5,10 +5,11 @@ import { Effect, Option } from "effect"
 import { Flag } from "effect/cli"
 import { existsSync } from "node:fs"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import * as Shared from "./sharedFlags.ts"
 
 const usualRollupFile = "rollup.json"
 
-export const rollupFile: Flag.Flag<string> = Flag.String("config").pipe(
+export const rollupFile: Flag.Flag<string> = Shared.config.pipe(
   Flag.withDescription(`The rollup's configuration (default ${usualRollupFile})`),
   Flag.withDefault(usualRollupFile)
 )

@@ -2,6 +2,7 @@
  * The flags that a rollup's servers share: where they listen, and how they log.
  */
 import { Flag } from "effect/cli"
+import * as Shared from "./sharedFlags.ts"
 
 export const hostFlag: Flag.Flag<string> = Flag.String("host").pipe(
   Flag.withDescription("Listen at this address (default: 127.0.0.1)"),
@@ -27,5 +28,5 @@ interface ServerFlags {
 export const serverFlags = (port: number): ServerFlags => ({
   host: Flag.withDefault(hostFlag, "127.0.0.1"),
   port: portFlag.pipe(Flag.withDescription(`Listen at this port; 0 picks a free one (default: ${port})`), Flag.withDefault(port)),
-  json: Flag.Boolean("json").pipe(Flag.withDescription("Log as JSON lines to standard output"), Flag.withDefault(false))
+  json: Shared.json("Log as JSON lines to standard output")
 })

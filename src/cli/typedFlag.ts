@@ -5,9 +5,17 @@ import { Effect, type Schema } from "effect"
 import { CliError, Flag } from "effect/cli"
 import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
 
-/** A flag with an amount, a large number or an address. */
-export const typedFlag = <S extends Schema.Codec<unknown, unknown>>(name: string, schema: S): Flag.Flag<S["Type"]> =>
-  Flag.mapEffect(Flag.String(name), (value) =>
+/**
+ * A flag with an amount, a large number or an address.
+ *
+ * @param flag the shared flag of this name, if there is one
+ */
+export const typedFlag = <S extends Schema.Codec<unknown, unknown>>(
+  name: string,
+  schema: S,
+  flag: Flag.Flag<string> = Flag.String(name)
+): Flag.Flag<S["Type"]> =>
+  Flag.mapEffect(flag, (value) =>
     Effect.mapError(
       decodeConfiguration(schema, `--${name}`)(value),
       ({ reason }) => new CliError.InvalidValue({ option: name, value, expected: reason, kind: "flag" })

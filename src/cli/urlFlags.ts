@@ -6,6 +6,7 @@ import { CliError, Flag } from "effect/cli"
 import { UrlsText } from "../chains/JoinFile.ts"
 import { l1Variable, type Variable } from "../chains/UrlsVariable.ts"
 import { readUrlVariable } from "../platform/config/UrlVariables.ts"
+import * as Shared from "./sharedFlags.ts"
 
 /** A URL or a command. */
 export const sourceVariable: Variable = readUrlVariable("LIGNUM_SOURCE_URL")
@@ -23,13 +24,13 @@ export const urlList = (flag: Flag.Flag<string>): Flag.Flag<string | undefined> 
 }
 
 /** Only what was typed. The command decides whether {@link l1Variable} or one of its files comes next. */
-export const l1Flag: Flag.Flag<string | undefined> = Flag.String("l1").pipe(
+export const l1Flag: Flag.Flag<string | undefined> = Shared.l1.pipe(
   Flag.withSchema(UrlsText),
   Flag.withDescription("JSON-RPC URL of L1; repeatable (or set LIGNUM_L1_URL or LIGNUM_L1_URL_FILE)"),
   urlList
 )
 
-export const sourceFlag: Flag.Flag<string | undefined> = Flag.String("source").pipe(
+export const sourceFlag: Flag.Flag<string | undefined> = Shared.source.pipe(
   Flag.withDescription("URL or command of your node of the chain (or set LIGNUM_SOURCE_URL)"),
   Flag.withDefault(undefined)
 )

@@ -15,11 +15,12 @@ import { serverFlags } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { withServerLog } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
+import * as Shared from "./sharedFlags.ts"
 
 const create = Command.make(
   "create",
   {
-    keyFile: Flag.String("key-file").pipe(Flag.withDescription("File for the secret key; if it exists, its key is used")),
+    keyFile: Shared.validatorKeyFile.pipe(Flag.withDescription("File for the secret key; if it exists, its key is used")),
     url: typedFlag("url", HttpUrl).pipe(Flag.withDescription("Where others reach this validator's `lignum validator run`"), Flag.optional)
   },
   Effect.fn(function*({ keyFile, url }) {
@@ -50,15 +51,15 @@ const restartAt = typedFlag("restart-at", BatchAndHeight).pipe(
 const run = Command.make(
   "run",
   {
-    join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
+    join: Shared.join,
     terms: Flag.String("terms").pipe(
       Flag.withDescription("The changes of the rollup's terms (default: terms.json beside join.json)"),
       Flag.withDefault(undefined)
     ),
     source: requiredSourceFlag,
     l1: requiredL1Flag,
-    keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's key; without it, only serve the ledger"), Flag.optional),
-    data: Flag.String("data").pipe(
+    keyFile: Shared.validatorKeyFile.pipe(Flag.withDescription("File with the validator's key; without it, only serve the ledger"), Flag.optional),
+    data: Shared.data.pipe(
       Flag.withDescription("Folder for batches and the record of signatures (default: validator-data)"),
       Flag.withDefault("validator-data")
     ),
@@ -91,7 +92,7 @@ const run = Command.make(
 const certify = Command.make(
   "certify",
   {
-    keyFile: Flag.String("key-file").pipe(Flag.withDescription("File with the validator's secret key")),
+    keyFile: Shared.validatorKeyFile,
     config: rollupFile,
     record: Flag.String("record").pipe(Flag.withDescription("Remember what was signed in this file, to refuse conflicts across runs"), Flag.optional)
   },

@@ -22,11 +22,12 @@ import { plainLine, toStderr, withLog } from "./log.ts"
 import { hostFlag, hostNamesFlag, portFlag } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { fitted, watchLines } from "./watchLines.ts"
+import * as Shared from "./sharedFlags.ts"
 
 class CannotWatch extends Schema.TaggedError<CannotWatch>()("CannotWatch", { message: Schema.String }) {}
 
 const flags = {
-  join: Flag.String("join").pipe(Flag.withDescription("The rollup's join.json")),
+  join: Shared.join,
   l1: l1Flag,
   account: typedFlag("account", Address).pipe(
     Flag.withDescription("The paying account; by default that of join.json, or found on L1"),
@@ -35,7 +36,7 @@ const flags = {
   port: portFlag.pipe(Flag.withDescription("Serve the page, metrics and probes on this port; 0 picks a free one"), Flag.optional),
   host: Flag.optional(hostFlag),
   hostNames: hostNamesFlag,
-  json: Flag.Boolean("json").pipe(Flag.withDescription("Print a line of JSON for each reading"), Flag.withDefault(false)),
+  json: Shared.json("Print a line of JSON for each reading"),
   once: Flag.Boolean("once").pipe(Flag.withDescription("Print one reading, and exit"), Flag.withDefault(false))
 }
 

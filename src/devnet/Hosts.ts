@@ -105,7 +105,7 @@ export const makeHosts = Effect.fnUntraced(function*(
     String(hostNiceness),
     "--role",
     "prover",
-    ...(host < controlHosts ? ["--role", "control", "--l1-key", operator.key] : [])
+    ...(host < controlHosts ? ["--role", "control", "--l1-key-file", operator.key] : [])
   ]
   return yield* Effect.forEach(Array.from({ length: hosts }, (_, host) => host), (host) =>
     makeHostProcess(

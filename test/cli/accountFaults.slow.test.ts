@@ -56,10 +56,10 @@ describe("commands about a prover's money", () => {
     assert.include((await run("balance")).stdout, "too little for the bond")
     assert.deepInclude(lastLine(await run("balance", "--json")), { payee: address })
 
-    const flags = ["--l1-earnings", cold, "--key-file", at("deployer.key")]
+    const flags = ["--l1-earnings", cold, "--account-key-file", at("deployer.key")]
     for (const [given, shown] of [[`${url}/?key=hidden`, "YOUR_VALUE"], [`${url},${url}`, `${url},${url}`]] as const) {
       const { stderr } = await run("claim", "--l1-url", given, ...flags)
-      assert.include(stderr, `Run \`lignum register --config '${config}' --l1-url ${shown} ${flags.join(" ")}\``)
+      assert.include(stderr, `Run \`lignum register --config '${config}' --l1 ${shown} ${flags.join(" ")}\``)
     }
     assert.notInclude((await run("balance", "--account", cold)).stdout, "next:")
 

@@ -7,6 +7,7 @@ import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { helpOf } from "./help.ts"
+import { lignumHere } from "./lignum.ts"
 
 describe("lignum --help", () => {
   it.effect("describes each command and flag in at most 80 characters", () =>
@@ -23,6 +24,28 @@ describe("lignum --help", () => {
       )
       assert.deepStrictEqual(lines.filter(([, line]) => line.length === 0 || line.length > 80 || line.endsWith(".")), [])
     }).pipe(Effect.provide(NodeServices.layer)))
+
+  it("groups the commands by reader, and starts each group with the command to start with", async () => {
+    const { stdout } = await lignumHere(["--help"])
+    const groups = stdout.split("SUBCOMMANDS\n")[1]!.trim().split("\n\n")
+    const starts = groups.map((group) => /^to .*, start with `lignum (\w+).*\n {2}\1 /.exec(group)?.[1])
+    assert.deepStrictEqual(starts, ["devnet", "init", "configure", "validator"])
+  })
+
+  it.effect("has one name for each flag", () =>
+    Effect.gen(function*() {
+      const flags = (yield* helpOf([])).flatMap(([path, { flags }]) => flags.map((flag) => ({ path, ...flag })))
+      const former = new Set(flags.flatMap(({ aliases }) => aliases))
+      assert.includeMembers([...former], ["--l1-url", "--key-file", "--floor"])
+      // A validator has one key only, which is no L1 account's.
+      const twice = flags.filter(({ name, path }) => former.has(`--${name}`) && !path.startsWith("lignum validator"))
+      assert.deepStrictEqual(twice.map(({ name, path }) => `${path} --${name}`), [])
+    }).pipe(Effect.provide(NodeServices.layer)))
+
+  it("suggests the whole name of a flag", async () => {
+    const { stderr } = await lignumHere(["balance", "--key-file", "l1.key"])
+    assert.include(stderr, "Did you mean this? --l1-key-file")
+  })
 
   it.effect("does not depend on the folder that lignum is installed in", () =>
     Effect.gen(function*() {

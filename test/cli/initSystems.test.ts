@@ -34,7 +34,7 @@ const setVariable = (name, value) => {
 describe("for a command", () => {
   it("shows the command, and trusts it only with the flag that the refusal names", async () => {
     enterOperatorFolder(commandManifest)
-    await expectRefusal(/starts the program `touch '\.\.\/has run'`.*add `--proving-keys \S+keys`\. Nothing was/)
+    await expectRefusal(/starts the program `touch '\.\.\/has run'`.*add `--keys \S+keys`\. Nothing was/)
     const printed = await expectReady(...trusting)
     expect(printed).toContain("starts the program `touch")
     expect(printed).not.toContain("Fix this")
@@ -95,7 +95,7 @@ it("for UltraHonk, says how to get the setup's points", async () => {
 
 it("takes the ledger's address, if join.json has none", async () => {
   enterOperatorFolder(commandManifest, { ledger: undefined })
-  await expectRefusal(/--ledger-url/, ...trusting)
+  await expectRefusal(/--ledger\b/, ...trusting)
   await expectReady(...trusting, "--ledger-url", "https://ledger.example")
   expect(writtenConfig().ledger).toEqual({ url: "https://ledger.example" })
 })

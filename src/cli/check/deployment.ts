@@ -32,6 +32,7 @@ import { keptRules, statedRefund } from "../../rollup/deploy/RollupRefunds.ts"
 import { findRollupFile } from "../rollupFile.ts"
 import { withSentences } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
+import * as Shared from "../sharedFlags.ts"
 
 /** The part of `join.json` that `addresses.json` does not have. */
 const Joined = Schema.Struct({
@@ -147,12 +148,12 @@ export const checkDeployment = Command.make(
       Argument.optional
     ),
     l1: l1Flag,
-    config: Flag.String("config").pipe(Flag.withDescription("rollup.json, to compare its values and keys, too"), Flag.optional),
+    config: Shared.config.pipe(Flag.withDescription("rollup.json, to compare its values and keys, too"), Flag.optional),
     asProver: Flag.Boolean("as-prover").pipe(
       Flag.withDescription("Report low funds as a remark: they do not risk a bond"),
       Flag.withDefault(false)
     ),
-    json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object"), Flag.withDefault(false))
+    json: Shared.json("Print one JSON object")
   },
   Effect.fn(function*({ asProver, json, ...given }) {
     const { config, file, l1 } = yield* withDefaults(given)

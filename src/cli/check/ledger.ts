@@ -13,6 +13,7 @@ import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
 import { findRollupFile } from "../rollupFile.ts"
 import { type Check, report } from "./Findings.ts"
 import { ledgerChecks } from "./LedgerChecks.ts"
+import * as Shared from "../sharedFlags.ts"
 
 /** Names the server in a check's subject. */
 const checkAt = <R>(url: string, check: Check<R>): Check<R> => {
@@ -43,11 +44,11 @@ export const checkLedger = Command.make(
       Flag.withDescription("Number of blocks to check, from block 1 on (default 10)"),
       Flag.withDefault(10)
     ),
-    config: Flag.String("config").pipe(
+    config: Shared.config.pipe(
       Flag.withDescription("The deployed rollup.json, to check certificates as well"),
       Flag.optional
     ),
-    json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
+    json: Shared.json()
   },
   Effect.fn(
     function*({ blocks, json, ...given }) {

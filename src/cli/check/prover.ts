@@ -18,6 +18,7 @@ import { decodeText } from "../../platform/config/SmallFile.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { l1Variable, ledgerVariable } from "../../chains/UrlsVariable.ts"
 import { urlList } from "../urlFlags.ts"
+import * as Shared from "../sharedFlags.ts"
 
 /** The check has no blocks to prove. */
 export class WitnessesMissing extends Schema.TaggedError<WitnessesMissing>()("WitnessesMissing", { reason: Schema.String }) {
@@ -78,7 +79,7 @@ export const checkProver = Command.make(
   "prover",
   {
     keys: Argument.String("folder").pipe(Argument.withDescription("The key folder, whose manifest names the command")),
-    ledger: Flag.String("ledger").pipe(
+    ledger: Shared.ledger.pipe(
       Flag.withSchema(UrlsText),
       Flag.withDescription("URL of a ledger, whose first blocks are proven"),
       Flag.optional
@@ -87,7 +88,7 @@ export const checkProver = Command.make(
       Flag.withDescription("File with a JSON list of consecutive blocks' witnesses, to prove instead"),
       Flag.optional
     ),
-    l1: Flag.String("l1").pipe(
+    l1: Shared.l1.pipe(
       Flag.withSchema(UrlsText),
       Flag.withDescription("JSON-RPC URL of a chain that has the contracts which the verifier calls"),
       urlList,

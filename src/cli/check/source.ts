@@ -13,6 +13,7 @@ import { knownStart, SourceSection } from "../../rollup/sources/SourceSection.ts
 import { requiredSourceFlag } from "../urlFlags.ts"
 import { type Check, type ChecksFailed, Finding, report, Unchecked } from "./Findings.ts"
 import { recogniseSource } from "../../rollup/sources/recogniseSource.ts"
+import * as Shared from "../sharedFlags.ts"
 
 /** A team can check its chain before it has validators or keys. */
 const Sections = Schema.Struct({
@@ -70,15 +71,15 @@ export const checkSource = Command.make(
   "source",
   {
     source: requiredSourceFlag,
-    config: Flag.String("config").pipe(
+    config: Shared.config.pipe(
       Flag.withDescription("The rollup's configuration (default: rollup.json, if there is one)"),
       Flag.withDefault(undefined)
     ),
-    join: Flag.String("join").pipe(
+    join: Shared.join.pipe(
       Flag.withDescription("The rollup's join.json, in the place of its configuration"),
       Flag.withDefault(undefined)
     ),
-    json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
+    json: Shared.json()
   },
   Effect.fn(function*({ config, join, json, source }) {
     const rollup = yield* findRollup(config, join, source)

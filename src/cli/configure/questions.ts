@@ -1,7 +1,7 @@
 /**
  * What only a rollup's team knows. Each answer comes from a flag, else from the terminal, else from a default.
  */
-import { Effect, Record, Schema } from "effect"
+import { Effect, Record, Schema, Struct } from "effect"
 import { Flag, Prompt } from "effect/cli"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { Multiaddress } from "../../chains/Multiaddress.ts"
@@ -12,6 +12,7 @@ import { MarketSection } from "../../rollup/config/MarketTerms.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { ledRunsExplained } from "../../rollup/forecast/Sharing.ts"
 import { ask, InitStopped, type Step } from "../init/questions.ts"
+import * as Shared from "../sharedFlags.ts"
 import { urlList } from "../urlFlags.ts"
 
 interface Question {
@@ -74,8 +75,10 @@ export type Probes = Readonly<Partial<Record<Name, Probe>>>
 
 const withDefault = ({ text, usual }: Question): string => usual === undefined ? text : `${text} (default: ${usual || "none"})`
 
+const sharedFlags: Partial<Record<Name, Flag.Flag<string>>> = Struct.pick(Shared, ["source", "l1", "keys", "price"])
+
 export const questionFlags = Record.map(questions, (question, name) => {
-  const flag = Flag.withDescription(Flag.String(name), withDefault(question))
+  const flag = Flag.withDescription(sharedFlags[name] ?? Flag.String(name), withDefault(question))
   return question.schema === UrlsText ? urlList(flag) : Flag.withDefault(flag, undefined)
 })
 

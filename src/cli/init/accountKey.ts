@@ -24,7 +24,7 @@ const existingKey = Effect.fnUntraced(function*(files: KeyFile): Step<PreparedKe
     return yield* new PrivateFileUnusable({
       path: keyFile,
       reason: "it has a plain key, and init encrypts only keys that it makes",
-      cure: "Omit --password-file to keep it so, or name a new file with --key-file."
+      cure: "Omit --l1-password-file to keep it so, or name a new file with --l1-key-file."
     })
   }
   return { keyFile, isEncrypted, address: privateKeyToAddress(Redacted.value(yield* readAccountKey(files))) }

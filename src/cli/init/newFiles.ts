@@ -16,7 +16,7 @@ export const expectNew = Effect.fnUntraced(function*({ config, keyFile }: Record
     return yield* new ConfigurationUnusable({ path: config, reason })
   }
   if (resolve(config) === resolve(keyFile)) {
-    return yield* new InitStopped({ reason: "--config and --key-file name the same file: give each its own" })
+    return yield* new InitStopped({ reason: "--config and --l1-key-file name the same file: give each its own" })
   }
 })
 

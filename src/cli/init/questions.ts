@@ -42,7 +42,7 @@ export const askForProvider = (chainId: number) =>
 
 export const askForLedger = askForUrls(
   "HTTP address of the ledger, the server with the rollup's blocks",
-  "join.json names no server with the rollup's blocks: name its address with --ledger-url"
+  "join.json names no server with the rollup's blocks: name its address with --ledger"
 )
 
 /** Returns undefined for an empty answer. */
@@ -69,7 +69,7 @@ export const askForTrust = Effect.fnUntraced(function*(
 ): Step<void> {
   const question = Prompt.Confirm({ message: "Do you trust it, and may the node run it?", initial: false })
   if (yield* ask(question, commands.join("\n"))) return
-  const flags = shellCommand(...folders.flatMap((folder) => ["--proving-keys", folder]))
+  const flags = shellCommand(...folders.flatMap((folder) => ["--keys", folder]))
   return yield* new InitStopped({ reason: `${commands.join("\n")} If you trust it, add ${flags}` })
 })
 

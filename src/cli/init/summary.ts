@@ -27,7 +27,7 @@ export interface NewNode {
 type Lines = ReadonlyArray<string>
 
 const plainKeyWarning = "The key is not encrypted, so anyone who gets the file or a copy has the account. " +
-  "`--password-file` encrypts a new key."
+  "`--l1-password-file` encrypts a new key."
 
 const withoutPeers = "join.json names no peer, so the node would repeat the work of other provers. " +
   "Ask the rollup's team for the section `gossip`."

@@ -15,6 +15,7 @@ import { json } from "../output.ts"
 import { type Desk, job, openDesk } from "./desk.ts"
 import { seconds } from "./lines.ts"
 import { filesInMemory, ProofFiles } from "../../proofs/ProofFiles.ts"
+import * as Shared from "../sharedFlags.ts"
 
 /** The job cannot be replayed here, for instance because the keys belong to another proof system. */
 export class ReplayImpossible extends Schema.TaggedError<ReplayImpossible>()("ReplayImpossible", { job: JobId, reason: Schema.String }) {
@@ -44,7 +45,7 @@ export const jobsReplay = Command.make(
   {
     job,
     ...configurationOrOperator,
-    keys: Flag.String("keys").pipe(Flag.withDescription("Folder of the proving keys (default: the node's, with --config)"), Flag.optional),
+    keys: Shared.keys.pipe(Flag.withDescription("Folder of the proving keys (default: the node's, with --config)"), Flag.optional),
     json
   },
   Effect.fn(function*({ job, json, keys, ...given }) {

@@ -10,6 +10,7 @@ import { encodeHonkManifest } from "../../proofs/honk/HonkManifest.ts"
 import { keyProgress } from "./progress.ts"
 import { parametersFrom, size, sizes } from "./sizes.ts"
 import { digitsFlag } from "../typedFlag.ts"
+import * as Shared from "../sharedFlags.ts"
 
 /** A circom circuit was given for UltraHonk keys. */
 class CircuitNotInNoir extends Schema.TaggedError<CircuitNotInNoir>()("CircuitNotInNoir", { program: Schema.String }) {
@@ -68,7 +69,7 @@ export const keysBuild = Command.make(
       Flag.withSchema(Beacon.fields.hash),
       Flag.optional
     ),
-    json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
+    json: Shared.json()
   },
   Effect.fn(function*(given) {
     const parameters = yield* parametersFrom(given)

@@ -8,11 +8,12 @@ import { circuitOptions } from "../../proofs/circom/CircuitParameters.ts"
 import { CeremonyRecord, nextContributor } from "../../proofs/keys/ceremony/CeremonyRecord.ts"
 import { digitsFlag } from "../typedFlag.ts"
 import { printLines } from "../output.ts"
+import * as Shared from "../sharedFlags.ts"
 
 export const file = Argument.String("file").pipe(Argument.withDescription("The latest file of the ceremony"))
-export const output = Flag.String("output").pipe(Flag.withDescription("New file to write"))
+export const output = Shared.out.pipe(Flag.withDescription("New file to write"))
 export const ptau = Flag.String("ptau").pipe(Flag.withDescription("The ceremony's powers of tau"))
-export const json = Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
+export const json = Shared.json()
 
 /** A contribution's hash, as `lignum keys contribute` prints it. */
 export const contribution = digitsFlag("contribution").pipe(
@@ -31,9 +32,9 @@ export const sources = ({ circuits: { block: { parameters } } }: Pick<KeyManifes
 const nextStep = (path: string, record: CeremonyRecord): ReadonlyArray<string> => {
   const { ceremony } = record
   const next = nextContributor(ceremony)
-  if (next !== undefined) return [`Next: send ${path} to ${next}, who runs`, `  ${command} contribute ${path} --name "${next}" ${sources(record)} --output NEW`]
+  if (next !== undefined) return [`Next: send ${path} to ${next}, who runs`, `  ${command} contribute ${path} --name "${next}" ${sources(record)} --out NEW`]
   return ceremony.beacon.value === undefined
-    ? [`Next: all have contributed. When ${ceremony.beacon.source} is public, run`, `  ${command} beacon ${path} --value VALUE ${sources(record)} --output NEW`]
+    ? [`Next: all have contributed. When ${ceremony.beacon.source} is public, run`, `  ${command} beacon ${path} --value VALUE ${sources(record)} --out NEW`]
     : ["Next: write the keys with", `  ${command} finish ${path} ${sources(record)} --directory KEYS`]
 }
 

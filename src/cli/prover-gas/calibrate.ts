@@ -13,6 +13,7 @@ import { keyProgress } from "../keys/progress.ts"
 import { calibrateMerging, TableForGroth16 } from "./merging.ts"
 import { requireWritable, writeProverGasTable } from "./tableFile.ts"
 import { printLines } from "../output.ts"
+import * as Shared from "../sharedFlags.ts"
 
 const percent = (basisPoints: number): string => `${basisPoints > 0 ? "+" : ""}${(basisPoints / 100).toFixed(2)} %`
 
@@ -42,15 +43,15 @@ export const proverGasCalibrate = Command.make(
       Flag.withDescription("Proofs of each block, of which the median counts (default 5)"),
       Flag.withDefault(5)
     ),
-    keys: Flag.String("keys").pipe(Flag.withDescription("Folder of the proving keys"), Flag.withDefault(devnetKeysDirectory)),
+    keys: Shared.keys.pipe(Flag.withDescription("Folder of the proving keys"), Flag.withDefault(devnetKeysDirectory)),
     crs: Flag.String("crs").pipe(Flag.withDescription("For UltraHonk keys: folder of the setup (default: CRS_PATH)"), Flag.optional),
     blocks: Flag.Int("blocks").pipe(
       Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_024 }))),
       Flag.withDescription("For UltraHonk keys: blocks in an update (default 16)"),
       Flag.withDefault(16)
     ),
-    write: Flag.String("write").pipe(Flag.withDescription("File to write the schedule to, as JSON"), Flag.optional),
-    json: Flag.Boolean("json").pipe(Flag.withDescription("Print one JSON object as the last line"), Flag.withDefault(false))
+    write: Shared.out.pipe(Flag.withAlias("write"), Flag.withDescription("File to write the schedule to, as JSON"), Flag.optional),
+    json: Shared.json()
   },
   Effect.fn(function*(given) {
     if ((yield* readKeyFolder(given.keys)).system === "ultrahonk") {
@@ -84,6 +85,6 @@ export const proverGasCalibrate = Command.make(
   Command.withExamples([
     { command: "lignum prover-gas calibrate", description: "Measure the devnet's circuits on this machine" },
     { command: "lignum prover-gas calibrate --keys KEYS --crs DIR", description: "Measure merged proofs, and derive shares that pay for them" },
-    { command: "lignum prover-gas calibrate --runs 9 --write schedule.json", description: "Write the measured schedule to a file" }
+    { command: "lignum prover-gas calibrate --runs 9 --out schedule.json", description: "Write the measured schedule to a file" }
   ])
 )

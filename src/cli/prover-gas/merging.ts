@@ -8,11 +8,11 @@ import { devnetSchedule } from "../../devnet/payments/ProverGasSchedule.ts"
 import { measureMerging } from "../../devnet/calibration/MergingCosts.ts"
 import { keyProgress } from "../keys/progress.ts"
 
-/** `--write` was given for UltraHonk keys. */
+/** `--out` was given for UltraHonk keys. */
 export class TableForGroth16 extends Schema.TaggedError<TableForGroth16>()("TableForGroth16", {}) {
   override readonly [Runtime.errorExitCode] = 2
   override get message() {
-    return "--write saves the prover gas table of a Groth16 circuit: leave it out, or name the folder of Groth16 keys with --keys"
+    return "--out saves the prover gas table of a Groth16 circuit: leave it out, or name the folder of Groth16 keys with --keys"
   }
 }
 

@@ -15,6 +15,7 @@ import { json, print, printLines } from "../output.ts"
 import { rollupFile } from "../rollupFile.ts"
 import { typedFlag } from "../typedFlag.ts"
 import { dueText, forecastLines, keptOf, termsJson, termsTable } from "./lines.ts"
+import * as Shared from "../sharedFlags.ts"
 
 class TermsUnchanged extends Schema.TaggedError<TermsUnchanged>()("TermsUnchanged", { reason: Schema.String }) {
   override get message(): string {
@@ -35,7 +36,10 @@ const { fields } = TermChange
 const flags = {
   config: rollupFile,
   values: {
-    floor: optional("floor", Price, `The lowest price of a unit of gas, such as "0.01 gwei"`),
+    floor: typedFlag("price", Price, Shared.price).pipe(
+      Flag.withDescription(`The lowest price of a unit of L2 gas, such as "0.01 gwei"`),
+      Flag.withDefault(undefined)
+    ),
     ceiling: optional("ceiling", Schema.Union([Schema.Literal("none"), Price]), `The highest price, or "none"`),
     blockGas: optional("block-gas", fields.blockGas, "The gas of a full batch"),
     blockTime: optional("block-time", fields.blockTime, `The longest time of a batch, such as "2 minutes"`)
@@ -46,10 +50,7 @@ const flags = {
     Flag.withDescription("Allow a --from-batch that exists, to take a failed change back"),
     Flag.withDefault(false)
   ),
-  dryRun: Flag.Boolean("dry-run").pipe(
-    Flag.withDescription("Show the change, and write nothing"),
-    Flag.withDefault(false)
-  ),
+  dryRun: Shared.dryRun("Show the change, and write nothing"),
   json
 }
 
@@ -58,7 +59,7 @@ export const termsChange = Command.make(
   flags,
   Effect.fn(function*({ config, dryRun, json: asJson, values, ...when }) {
     if (Object.values(values).every((value) => value === undefined)) {
-      return yield* new TermsUnchanged({ reason: "name a new --floor, --ceiling, --block-gas or --block-time" })
+      return yield* new TermsUnchanged({ reason: "name a new --price, --ceiling, --block-gas or --block-time" })
     }
     const survey = yield* surveyTerms(config)
     const { changes, join, path } = survey
@@ -92,7 +93,7 @@ export const termsChange = Command.make(
 ).pipe(
   Command.withDescription("Change the price or the size of batches, from a future batch on"),
   Command.withExamples([{
-    command: `lignum terms change --floor "0.01 gwei" --in "2 hours"`,
+    command: `lignum terms change --price "0.01 gwei" --in "2 hours"`,
     description: "Write terms.json for the validators; see docs/rollup/terms.md"
   }])
 )

@@ -50,13 +50,13 @@ export const ProverGasTable = Schema.Struct({
 )
 export type ProverGasTable = typeof ProverGasTable.Type
 
-/** A text is no prover gas table. Write a new one with `lignum prover-gas calibrate --write`. */
+/** A text is no prover gas table. Write a new one with `lignum prover-gas calibrate --out`. */
 export class ProverGasTableUnusable extends Schema.TaggedError<ProverGasTableUnusable>()("ProverGasTableUnusable", {
   source: Schema.String,
   reason: Schema.String
 }) {
   override get message() {
-    return `${this.source} cannot be used as a prover gas table (${this.reason}): write a new one with \`lignum prover-gas calibrate --write FILE\``
+    return `${this.source} cannot be used as a prover gas table (${this.reason}): write a new one with \`lignum prover-gas calibrate --out FILE\``
   }
 }
 

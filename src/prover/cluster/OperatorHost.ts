@@ -108,7 +108,7 @@ const controlSigner = Effect.fnUntraced(function*({ l1: own }: HostSettings, { a
   if (own === undefined) {
     return yield* new HostUnfit({
       reason: `a control host needs the key of the L1 account ${account}: ` +
-        "pass its file with --l1-key, or omit `--role control`"
+        "pass its file with --l1-key-file, or omit `--role control`"
     })
   }
   const signer = yield* openSigner(own)

@@ -41,6 +41,7 @@ import { endpointOf } from "../gossip/discovery/AddressRule.ts"
 import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
 import { translateFormerFields, withLaterParameters } from "./FormerFields.ts"
 import { describeCommands } from "./KeyCommands.ts"
+import { flagNameOf } from "./ConfigFlags.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
@@ -290,7 +291,7 @@ export type Texts = Readonly<Record<string, string>>
 
 /** A place that a node's fields come from. */
 export interface Source {
-  /** The place's name for a field, like `--l1-url` or `node.json`. */
+  /** The place's name for a field, like `--l1` or `node.json`. */
   readonly nameOf: (field: Field) => string
   /** Its fields, with absolute paths. */
   readonly json: unknown
@@ -323,7 +324,7 @@ export const readSources = Effect.fnUntraced(function*(
     return { nameOf, json: withPathsFrom(process.cwd(), nodeFields, yield* readTexts(nodeFields, given, nameOf)) }
   })
   return yield* withCommonPart([
-    yield* texts(({ name }) => flags[name], ({ flag }) => `--${flag}`),
+    yield* texts(({ name }) => flags[name], flagNameOf),
     yield* texts(({ variable }) => variables[variable], ({ variable }) => variable),
     ...(path === undefined ? [] : [yield* readOwnFile(path)])
   ])

@@ -47,7 +47,7 @@ describe("FM-1: a measured schedule", () => {
     ) {
       const refused = Result.getOrThrow(Result.flip(decodeProverGasTable(text, "t.json")))
       assert.strictEqual(refused._tag, "ProverGasTableUnusable")
-      assert.match(refused.message, /^t\.json cannot be used.*lignum prover-gas calibrate --write FILE`$/)
+      assert.match(refused.message, /^t\.json cannot be used.*lignum prover-gas calibrate --out FILE`$/)
       assert.match(refused.message, reason)
     }
   })

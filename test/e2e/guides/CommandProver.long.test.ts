@@ -86,7 +86,7 @@ const followGuide = Effect.gen(function*() {
   yield* run(check)
   assert.include((yield* attempt(init)).stderr, "starts the program `python3 ../prove.py`")
   assert.sameMembers(readdirSync(folder), sent)
-  const [trusting] = /--proving-keys \w+/.exec(guide)
+  const [trusting] = /--keys \w+/.exec(guide)
   yield* fund(url, /account is (0x\w{40})/.exec(yield* run(`${init} ${trusting}`))[1])
   assert.include(yield* run(...register), "is registered with a bond")
 

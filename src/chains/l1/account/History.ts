@@ -33,7 +33,7 @@ export class LogsMissing extends Schema.TaggedError<LogsMissing>()("LogsMissing"
   }
 
   override get message() {
-    return `cannot read ${this.subject}: ${this.finding}. Name a provider that keeps all logs with --l1-url` +
+    return `cannot read ${this.subject}: ${this.finding}. Name a provider that keeps all logs with --l1` +
       (this.alternative === undefined ? "" : `, or ${this.alternative}`)
   }
 }
