@@ -76,7 +76,7 @@ const replay = Effect.fnUntraced(function*(rig: Rig, trace: ReadonlyArray<Traced
 const provenAt = (nodes: ReadonlyArray<RigNode>): ReadonlyMap<number, number> => {
   const times = new Map<number, number>()
   for (const { code, facts, time } of nodes.flatMap(({ log }) => log)) {
-    const block = Number(/^the proof of block (\d+)$/.exec(String(facts?.["subject"]))?.[1])
+    const block = Number(/^the proof of (?:block|batch) (\d+)$/.exec(String(facts?.["subject"]))?.[1])
     if (code === "ProofMade" && block > 0) times.set(block, Math.min(times.get(block) ?? Infinity, Date.parse(time)))
   }
   return times

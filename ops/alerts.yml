@@ -136,7 +136,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has."
-          description: "Check that the rollup's sequencer runs, and that `ledger.url` is its address. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+          description: "Check that the rollup's validators or its sequencer answer at `ledger.url`. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerContradicted
         expr: "lignum_condition{code=\"LedgerContradicted\"} == 1"
@@ -264,7 +264,7 @@ groups:
           severity: warning
         annotations:
           summary: "One of the L1 providers fails. The node asks the others."
-          description: "Check its limits, or name another one in l1.url. The node asks the others meanwhile, if there are any."
+          description: "Check its limits, or name another one in `l1.url`. The node asks the others meanwhile, if there are any."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRelayFailing
         expr: "lignum_condition{code=\"RelayFailing\"} == 1"
@@ -280,7 +280,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 providers answer a question about money differently, as of the same block. The node signs nothing until they agree."
-          description: "Find out which provider is wrong, for instance with a block explorer, and take it out of l1.url."
+          description: "Find out which provider is wrong, for instance with a block explorer, and take it out of `l1.url`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBudgetSpent
         expr: "lignum_condition{code=\"BudgetSpent\"} == 1"

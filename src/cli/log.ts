@@ -3,9 +3,7 @@
  */
 import { Effect, Logger, type LogLevel, Option, References, Schema } from "effect"
 import { GlobalFlag } from "effect/cli"
-import { logInBatches } from "../domain/BatchWords.ts"
 import { escapeControls, plainText } from "../platform/errors/PlainText.ts"
-import { LogBatches } from "../platform/telemetry/Log.ts"
 
 /** A log message as a JSON line. */
 export const LogLine = Schema.Struct({
@@ -33,11 +31,17 @@ const lineOf = ({ date, fiber, logLevel, message }: Logger.Options<unknown>): Lo
   }
 }
 
+/** Programs read the number of a batch as `block`, so an event has both facts. People need only one. */
+const factsText = (facts: NonNullable<LogLine["facts"]>): string => {
+  const shown = Object.entries(facts).filter(([name]) => name !== "block" || !("batch" in facts))
+  return shown.map(([name, fact]) => `${name} ${fact}`).join(", ")
+}
+
 /** Formats a message for people: date and time in UTC, level, code, text and facts. */
 export const plainLine = ({ code, facts, level, message, time }: LogLine): string =>
   plainText(
     `${time.slice(0, 19)}Z ${level} ${code === undefined ? "" : `${code}: `}${message}` +
-      (facts === undefined ? "" : ` (${Object.entries(facts).map(([name, fact]) => `${name} ${fact}`).join(", ")})`)
+      (facts === undefined ? "" : ` (${factsText(facts)})`)
   )
 
 /**
@@ -58,13 +62,7 @@ export const toStderr = (line: string) => {
 }
 
 /** Runs a program and writes its log as text to standard error. */
-export const withPlainLog = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
-  let hasBatches = false
-  return effect.pipe(
-    Effect.provideService(LogBatches, () => void (hasBatches = true)),
-    withLog("Info", (line) => toStderr(hasBatches ? logInBatches(plainLine(line), line.code) : plainLine(line)))
-  )
-}
+export const withPlainLog = withLog("Info", (line) => toStderr(plainLine(line)))
 
 /** The same without times, for a command that ends soon. */
 export const withSentences = withLog("Info", ({ level, message }) => {

@@ -5,7 +5,7 @@ import { Context, Duration, Effect, Option, Schema, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { parseEther } from "viem"
 import { BlockNumber } from "../domain/Amount.ts"
-import { inBatches } from "../domain/BatchWords.ts"
+import { unitOf } from "../domain/BatchWords.ts"
 import { AmountWithUnit, shortAmount } from "../domain/Ether.ts"
 import { zeroAddress } from "../domain/Hash.ts"
 import { outlookOf, paceOf } from "../domain/planning/Outlook.ts"
@@ -132,6 +132,7 @@ export const price = Command.make(
       const outlook = outlookOf(facts)
       const { breakEvenPrice, costPerProof, earnedPerHour, earnedPerProof, price, proofsPerHour, proverGas, reservationPrice } = outlook
       if (saveTo !== undefined) yield* saveCost(saveTo, reservationPrice)
+      const unit = unitOf(hasBatches)
       const lines = [
         ...table([
           ["proofs", `${proofsPerHour} an hour, one in ${(proofTime / 1_000).toFixed(1)} s`],
@@ -142,18 +143,18 @@ export const price = Command.make(
               shortAmount(earnedPerHour)
             } an hour before L1 gas, if no other prover is faster`
           ],
-          ["your price", `${shortAmount(reservationPrice)} per prover gas, for blocks of ${proverGas} prover gas`],
-          ["break-even", `${shortAmount(breakEvenPrice)} per prover gas, if you also pay for the machine while it waits for blocks`]
+          ["your price", `${shortAmount(reservationPrice)} per prover gas, for ${unit.many} of ${proverGas} prover gas`],
+          ["break-even", `${shortAmount(breakEvenPrice)} per prover gas, if you also pay for the machine while it waits for ${unit.many}`]
         ]),
         "",
-        ...explainEmptyBlocks(facts, outlook),
+        ...explainEmptyBlocks(facts, outlook, unit),
         saveTo === undefined
           ? "next: run this command with --save, and the node flags on L1 when the price does not cover your cost."
-          : `${saveTo} has your price as flagging.provingCost: after a restart, the node flags on L1 when blocks pay less.`,
-        `If the node should also skip blocks that pay less, add this to the configuration:`,
+          : `${saveTo} has your price as flagging.provingCost: after a restart, the node flags on L1 when ${unit.many} pay less.`,
+        `If the node should also skip ${unit.many} that pay less, add this to the configuration:`,
         `  "work": { "reservationPrice": "${reservationPrice}" }`
       ]
-      yield* print(json, { ...outlook, costPerHour }, hasBatches ? lines.map(inBatches) : lines)
+      yield* print(json, { ...outlook, costPerHour }, lines)
     }).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)), Effect.provideContext(yield* witnessFilesFrom({ ledger: node.ledger }, fetchOnce)))
   }, Effect.scoped)
 ).pipe(

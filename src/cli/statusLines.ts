@@ -6,7 +6,7 @@ import { explainPeers } from "../prover/api/explainPeers.ts"
 import type { NodeState } from "../prover/api/NodeState.ts"
 import { alarmLines, bold, dim, marked, section, yellow } from "../platform/monitor/Terminal.ts"
 import { chainLine, childMark, provingLine } from "../prover/api/TerminalParts.ts"
-import { heightText, wordsFor } from "../domain/BatchWords.ts"
+import { heightText, kindText, unitFor } from "../domain/BatchWords.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
 import { asFarAsKnown, lacksL1, lacksLedger, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
 import { type Profit, totalGas } from "../domain/outbox/Profit.ts"
@@ -30,12 +30,12 @@ const verdictLine = ({ chain, node }: NodeState, now: number): string => {
 const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArray<string> => {
   if (chain === null) return section("chain", unknown)
   const { checkpoints, head, provenTo, settledHeight, tip, waiting } = chain
-  const progress = `block ${head.number}, proven to ${provenTo.number}, settled to ${tip.number}${heightText(settledHeight)}`
+  const progress = `${unitFor(settledHeight).one} ${head.number}, proven to ${provenTo.number}, settled to ${tip.number}${heightText(settledHeight)}`
   const marks = { tip: tip.number, provenTo: provenTo.number, checkpoints: new Set(checkpoints.map(({ number }): number => number)) }
   return [
     chainLine(forest.blocks.map(({ number }) => number), marks, columns),
     ...section("", [
-      dim(`${wordsFor(settledHeight)(progress)}; ${waiting} ${waiting === 1 ? "checkpoint waits" : "checkpoints wait"}`)
+      dim(`${progress}; ${waiting} ${waiting === 1 ? "checkpoint waits" : "checkpoints wait"}`)
     ])
   ]
 }
@@ -45,7 +45,7 @@ const provingLines = ({ chain, node, work }: NodeState, now: number): ReadonlyAr
   const { hosts, idle, quarantined, running } = work
   const { all, busy } = countWorkers(work)
   return section("proving", [
-    ...running.map((proof) => provingLine({ ...proof, kind: wordsFor(chain?.settledHeight)(proof.kind) }, hosts.length > 1, now)),
+    ...running.map((proof) => provingLine({ ...proof, kind: kindText(proof.kind, unitFor(chain?.settledHeight)) }, hosts.length > 1, now)),
     ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${asFarAsKnown(node, idle)}`)],
     ...quarantined === 0 ? [] : [yellow(`${countOf(quarantined, "job")} failed: lignum jobs list --state quarantined`)]
   ])

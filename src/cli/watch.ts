@@ -23,6 +23,7 @@ import { hostFlag, hostNamesFlag, portFlag } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { fitted, watchLines } from "./watchLines.ts"
 import * as Shared from "./sharedFlags.ts"
+import { CurrentSpeaker } from "../platform/telemetry/Speaker.ts"
 
 class CannotWatch extends Schema.TaggedError<CannotWatch>()("CannotWatch", { message: Schema.String }) {}
 
@@ -100,7 +101,8 @@ export const watch = Command.make(
     })
     // The log would repeat the alarms of a single reading, and tear the live view.
     const logged = withLog(once || isLive ? "None" : "Info", (line) => toStderr(plainLine(line)))
-    yield* run.pipe(Effect.scoped, Effect.provide(Alarms.layer), logged)
+    const speaking = Effect.provideService(CurrentSpeaker, { program: "watch", hasSource: join.source !== undefined })
+    yield* run.pipe(Effect.scoped, Effect.provide(Alarms.layer), speaking, logged)
   })
 ).pipe(
   Command.withExamples([

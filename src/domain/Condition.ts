@@ -11,6 +11,7 @@ import { setupConditions } from "./conditions/Setup.ts"
 import { validatingConditions } from "./conditions/Validating.ts"
 import { watchingConditions } from "./conditions/Watching.ts"
 import { workConditions } from "./conditions/Work.ts"
+import { type Speaker, wordsOf } from "./conditions/Words.ts"
 
 export { Severity } from "./conditions/Kind.ts"
 
@@ -53,15 +54,19 @@ export const subjectOf = (condition: Condition): string => {
 }
 
 /** A condition in one sentence, without a full stop. */
-export const explainCondition = (condition: Condition): string => kindOf(condition).message(condition)
+export const explainCondition = (condition: Condition, speaker: Speaker = {}): string => {
+  return kindOf(condition).message(condition, wordsOf(speaker))
+}
 
 /** What the operator can do about a condition, as an instruction. */
-export const cureOf = (condition: Condition): string => kindOf(condition).cure(condition)
+export const cureOf = (condition: Condition, speaker: Speaker = {}): string => {
+  return kindOf(condition).cure(condition, wordsOf(speaker))
+}
 
 /** The cure of a condition in general, with the names of its facts in capitals: "Send ether to ACCOUNT." */
 export const usualCureOf = (code: ConditionCode): string => {
   const { cure, facts, usualCure }: Kind = conditions[code]
-  return usualCure ?? cure(Record.map(facts, (fact, name) => fact === Flags ? ["--config", "FILE"] : name.toUpperCase()))
+  return usualCure ?? cure(Record.map(facts, (fact, name) => fact === Flags ? ["--config", "FILE"] : name.toUpperCase()), wordsOf({}))
 }
 
 /** The node cannot run, and waiting does not help. */

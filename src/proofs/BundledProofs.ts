@@ -14,6 +14,7 @@ import { bytesOfHex, hexOf, largestInlineProof, tooLarge, usualProofLimit } from
 import { type StatedMemory, statedMemory } from "./ProofMemory.ts"
 import { type OnProgress, ProofInvalid, type ProofSystem, ProvingFailed } from "./ProofSystem.ts"
 import { VerifiedClaims } from "./VerifiedClaims.ts"
+import { ledgerUnit } from "../platform/telemetry/Speaker.ts"
 
 /** What the proof of a block claims: the public inputs of the built-in circuits, by the same names. */
 export const BlockClaim = Schema.Struct({ parentHash: BlockHash, ...Leaf.fields })
@@ -121,7 +122,8 @@ export const bundledBinaryProofs = Effect.fnUntraced(function*(prover: BinaryBlo
   const proveBlock: ProofSystem["Service"]["proveBlock"] = Effect.fn("BundledProofs.proveBlock")(function*(witness, account, onProgress) {
     const { header, parent } = witness
     const statement = blockStatement(parent, header, account)
-    const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject: `block ${header.number}`, reason, retry })
+    const subject = `${(yield* ledgerUnit).one} ${header.number}`
+    const failed = (reason: string, retry: boolean) => new ProvingFailed({ subject, reason, retry })
     yield* onProgress({ fraction: 0, stage: "waiting" })
     const made = yield* proving.withPermit(Effect.andThen(
       onProgress({ fraction: 0, stage: "proving" }),
@@ -135,7 +137,8 @@ export const bundledBinaryProofs = Effect.fnUntraced(function*(prover: BinaryBlo
   })
 
   const merge: ProofSystem["Service"]["merge"] = Effect.fn("BundledProofs.merge")(function*(left, right) {
-    const failed = (reason: string) => new ProvingFailed({ subject: `the merge up to block ${right.statement.to.number}`, reason, retry: false })
+    const subject = `the merge up to ${(yield* ledgerUnit).one} ${right.statement.to.number}`
+    const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
     const statement = yield* Effect.mapError(
       Effect.fromOption(concatStatements(left.statement, right.statement)),
       () => failed("the second does not start where the first ends")
@@ -164,7 +167,7 @@ export const bundledBinaryProofs = Effect.fnUntraced(function*(prover: BinaryBlo
     verifyAncestry,
     proveForL1: Effect.fn("BundledProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
       yield* onProgress({ fraction: 0, stage: "waiting" })
-      const subject = `the update to block ${proof.statement.to.number}`
+      const subject = `the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`
       const load = Effect.mapError(
         Effect.forEach(Option.getOrThrow(unbundle(proof)), loadBlock),
         ({ reason }) => new ProvingFailed({ subject, reason, retry: false })

@@ -7,6 +7,7 @@ import { Header } from "../domain/Block.ts"
 import type { BlockHash } from "../domain/Hash.ts"
 import { AncestryProof, type ProofSystemId } from "../domain/Proof.ts"
 import { ProofInvalid, type ProofSystem, ProvingFailed } from "./ProofSystem.ts"
+import { ledgerUnit } from "../platform/telemetry/Speaker.ts"
 
 const Headers = Schema.fromJsonString(Schema.toCodecJson(Schema.Array(Header)))
 const encodeHeaders = Schema.encodeSync(Headers)
@@ -33,7 +34,8 @@ export const headerChains = (system: ProofSystemId, maxHeaders: number) => {
   const proveAncestry: ProofSystem["Service"]["proveAncestry"] = Effect.fnUntraced(function*(headers) {
     const [first, ...rest] = headers
     const last = headers.at(-1)
-    const failed = (reason: string) => new ProvingFailed({ subject: `the ancestry of block ${last?.number ?? "?"}`, reason, retry: false })
+    const subject = `the ancestry of ${(yield* ledgerUnit).one} ${last?.number ?? "?"}`
+    const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
     if (first === undefined || last === undefined) return yield* failed("there are no headers")
     const proof = new AncestryProof({ system, end: first.hash, via: [], checkpointBlock: last.hash, bytes: stringToHex(encodeHeaders(rest)) })
     yield* Effect.mapError(Effect.fromResult(read(proof)), failed)

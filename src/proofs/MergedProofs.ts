@@ -25,6 +25,7 @@ import {
   type WorkTree,
   workTreeLength
 } from "./WorkTree.ts"
+import { ledgerUnit } from "../platform/telemetry/Speaker.ts"
 
 /** What the proof of a range claims. Its public values are `from`, `to` and `work`; the rest gives `work`. */
 export const RangeClaim = Schema.Struct({
@@ -165,10 +166,10 @@ export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): 
       const statement = blockStatement(witness.parent, witness.header, account)
       const claim = rangeClaim(statement.from.hash, statement.leaves)
       const made = yield* inTurn(proving, onProgress, Effect.suspend(() => prover.prove(claim, witness, onProgress)))
-      return yield* accept(`block ${witness.header.number}`, statement, unmerged, made)
+      return yield* accept(`${(yield* ledgerUnit).one} ${witness.header.number}`, statement, unmerged, made)
     }),
     merge: Effect.fn("MergedProofs.merge")(function*(first, second, merger, onProgress) {
-      const subject = `the merge of blocks ${first.statement.from.number + 1} to ${second.statement.to.number}`
+      const subject = `the merge of ${(yield* ledgerUnit).many} ${first.statement.from.number + 1} to ${second.statement.to.number}`
       const failed = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
       const statement = Option.getOrUndefined(concatStatements(first.statement, second.statement))
       if (statement === undefined) return yield* failed("the second does not start where the first ends")
@@ -184,7 +185,7 @@ export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): 
     proveAncestry,
     verifyAncestry,
     proveForL1: Effect.fn("MergedProofs.proveForL1")(function*({ ancestry, proof, submitter }, onProgress) {
-      const range = yield* partOf(`the update to block ${proof.statement.to.number}`, proof)
+      const range = yield* partOf(`the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`, proof)
       const update = { submitter, range, ancestry: headersOf(ancestry) }
       const made = yield* inTurn(encoding, onProgress, Effect.suspend(() => prover.encode(update, onProgress)))
       return concat([encodeMerges(range.statement), made])

@@ -1,11 +1,8 @@
 // @module-tag realtime
 /** What operators type without reading the manual. */
 import { describe, expect, it, onTestFinished, vi } from "vitest"
-import { Effect } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { LogBatches } from "../../src/platform/telemetry/Log.ts"
-import { runNode } from "../../src/prover/runNode.ts"
 import { least, leastJoin } from "../prover/node/configurations.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
 import { inFolder } from "./nodeProcess.ts"
@@ -82,15 +79,13 @@ describe("lignum node", () => {
       expect(await said("--join", "postgres://127.0.0.1:9/lignum")).toMatch(/omit --config/)
     }))
 
-  it("tells its log that the rollup has a source", () =>
+  it("names the validators in its alarm about the ledger, if the rollup has a source", () =>
     inFolder(async (folder, config) => {
       const hash = leastJoin.genesis
       const start = { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "0", timestamp: "1" }
       writeFileSync(join(folder, "addresses.json"), JSON.stringify({ ...leastJoin, source: { kind: "evm", start } }))
-      const told = vi.fn()
-      // The node stops, because its keys are not this rollup's.
-      await Effect.runPromise(runNode(config).pipe(Effect.provideService(LogBatches, told), Effect.flip))
-      expect(told).toHaveBeenCalledOnce()
+      const { stderr } = await lignumHere(["node", "--config", config], { until: (log) => log.includes("LedgerUnavailable") })
+      expect(stderr).toContain("Check that the rollup's validators answer")
     }))
 
   it("logs from the level that --log-level names", () =>

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { onTestFinished, vi } from "vitest"
 import { type LogLine, plainLine, withLog, withServerLog } from "../../src/cli/log.ts"
-import { LogBatches, logEvent } from "../../src/platform/telemetry/Log.ts"
+import { logEvent } from "../../src/platform/telemetry/Log.ts"
 
 describe("a command's log", () => {
   it.effect("has the words of an event apart from its facts, and both in one line for people", () =>
@@ -18,16 +18,12 @@ describe("a command's log", () => {
       assert.match(plainLine(lines[1]!), /^\S+ WARN plain words$/)
     }))
 
-  it("says \"batch\" with a source, but not of L1's blocks, and not in JSON", () => {
+  it("names a batch once in text, and keeps the fact `block` in JSON", () => {
     const [text, json] = [process.stderr, process.stdout].map((stream) => vi.spyOn(stream, "write").mockReturnValue(true))
     onTestFinished(() => void vi.restoreAllMocks())
-    const node = Effect.gen(function*() {
-      yield* Effect.sync(yield* LogBatches)
-      yield* logEvent("CheckpointRegistered", "checkpoint is on L1", { block: 7 })
-      yield* Effect.logWarning("the update to block 7 is sent: L1 replaced block 90")
-    })
-    for (const isJson of [false, true]) Effect.runSync(withServerLog(isJson)(node))
-    assert.match(text.mock.calls.join(""), /\(batch 7\)\n.*the update to batch 7 is sent: L1 replaced block 90/)
-    assert.match(json.mock.calls.join(""), /"block":7.*\n.*the update to block 7/)
+    const event = logEvent("CheckpointRegistered", "checkpoint is on L1", { block: 7, batch: 7 })
+    for (const isJson of [false, true]) Effect.runSync(withServerLog(isJson)(event))
+    assert.match(text.mock.calls.join(""), /on L1 \(batch 7\)\n/)
+    assert.match(json.mock.calls.join(""), /"block":7/)
   })
 })

@@ -10,6 +10,7 @@ import { type CertifiedBlock, type ChainChange, CheckedChain, type Mismatch } fr
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { followBlocks } from "./Follower.ts"
 import { type Ledger, LedgerSource } from "./LedgerSource.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 /** For how many seconds a server may come no closer to a checkpoint. If no server does, they may all be slow. */
 const patience = { atFirst: 10, afterAll: 25 }
@@ -156,8 +157,9 @@ export class CheckedReader {
     const limit = this.#idleServers < (servers?.inOrder().length ?? 1) ? patience.atFirst : patience.afterAll
     if (server === undefined || (++this.#idleSeconds < limit && !(isForked && servers !== undefined))) return
     const block = mismatch?.checkpoint ?? this.#options.from() - 1
-    const difference = isForked ? "has another block with that number" : "does not have that block"
-    const reason = `L1 has a checkpoint of block ${block}, and the ledger at ${nameOf(server)} ${difference}`
+    const unit = yield* ledgerUnit
+    const difference = isForked ? `has another ${unit.one} with that number` : `does not have that ${unit.one}`
+    const reason = `L1 has a checkpoint of ${unit.one} ${block}, and the ledger at ${nameOf(server)} ${difference}`
     if (!isForked) this.#idleServers++
     if (mismatch === undefined) yield* this.#trust()
     else if (!isForked) yield* this.#lag.failed(reason)

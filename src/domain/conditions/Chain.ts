@@ -23,7 +23,7 @@ export const chainConditions = {
       "The node proves the blocks that it knows, and settles nothing.",
     facts: { reason: Schema.String },
     message: ({ reason }) => reason,
-    cure: () => "Check the L1 provider and its limits, or configure another one. The node keeps asking."
+    cure: (_, { self }) => `Check the L1 provider and its limits, or configure another one. The ${self} keeps asking.`
   }),
   L1Unreadable: kind({
     severity: "blocking",
@@ -43,7 +43,7 @@ export const chainConditions = {
     meaning: "The registry took checkpoints whose certificates fail this node's check.",
     facts: { checkpoints: Schema.Array(BlockNumber) },
     message: ({ checkpoints }) => `L1 registered checkpoints whose certificates do not hold: ${checkpoints.join(", ")}`,
-    cure: () => "Stop settling, and ask the rollup's operators: the registry or this node is wrong about who validates."
+    cure: (_, { self }) => `Stop settling, and ask the rollup's operators: the registry or this ${self} is wrong about who validates.`
   }),
   ClockOff: kind({
     severity: "warning",
@@ -95,7 +95,7 @@ export const chainConditions = {
     severity: "blocking",
     meaning: "L1 refuses the proof of an update that consists of proofs which this node accepts. The node tries again with further blocks.",
     facts: { system: Schema.String, subject: Schema.String },
-    message: ({ subject, system }) => `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each block`,
+    message: ({ subject, system }, { one }) => `L1 refuses the ${system} proof of ${subject}, although this node accepts the proof of each ${one}`,
     cure: () =>
       "Check the build and the keys of this node's prover. If they are right, compare the rollup's own proof system " +
       "with its verifier on L1: docs/rollup/proof-systems.md says what both must agree on. " +
@@ -110,7 +110,7 @@ export const chainConditions = {
     facts: { provider: Schema.String, reason: Schema.String },
     about: "provider",
     message: ({ provider, reason }) => `the L1 provider ${provider} fails: ${reason}`,
-    cure: () => "Check its limits, or name another one in l1.url. The node asks the others meanwhile, if there are any."
+    cure: (_, { l1Setting, self }) => `Check its limits, or name another one in ${l1Setting}. The ${self} asks the others meanwhile, if there are any.`
   }),
   RelayFailing: kind({
     severity: "warning",
@@ -118,7 +118,7 @@ export const chainConditions = {
     meaning: "The private relay fails, or gets no transaction included. The node sends through the public providers.",
     facts: { relay: Schema.String, reason: Schema.String },
     message: ({ reason, relay }) => `the relay ${relay} fails: ${reason}`,
-    cure: () => "Check the relay, or name another one in l1.sendUrl. Meanwhile the node's transactions are public."
+    cure: (_, { self }) => `Check the relay, or name another one in l1.sendUrl. Meanwhile the ${self}'s transactions are public.`
   }),
   ProvidersDisagree: kind({
     severity: "blocking",
@@ -126,6 +126,6 @@ export const chainConditions = {
     facts: { providers: Schema.Array(Schema.String), question: Schema.String },
     about: "question",
     message: ({ providers, question }) => `the L1 providers ${providers.join(" and ")} answer ${question} differently; nothing is signed until they agree`,
-    cure: () => "Find out which provider is wrong, for instance with a block explorer, and take it out of l1.url."
+    cure: (_, { l1Setting }) => `Find out which provider is wrong, for instance with a block explorer, and take it out of ${l1Setting}.`
   })
 } as const

@@ -2,6 +2,7 @@
  * The form of a row in the table of conditions.
  */
 import { type Duration, Schema } from "effect"
+import type { Words } from "./Words.ts"
 
 /**
  * What a condition does to the node:
@@ -29,9 +30,9 @@ export interface Kind<Facts extends Schema.Struct.Fields = Schema.Struct.Fields>
   /** The fact that tells apart alarms of this kind that are on at the same time. Without it, there is one at a time. */
   readonly about?: string
   /** Says in one sentence, without a full stop, what is the matter now. */
-  message(facts: Schema.Struct.Type<Facts>): string
+  message(facts: Schema.Struct.Type<Facts>, words: Words): string
   /** Tells the operator what to do. Commands are in backticks. */
-  cure(facts: Schema.Struct.Type<Facts>): string
+  cure(facts: Schema.Struct.Type<Facts>, words: Words): string
   /** The cure for the documents, if it depends on the facts. */
   readonly usualCure?: string
 }

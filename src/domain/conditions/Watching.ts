@@ -34,8 +34,8 @@ export const watchingConditions = {
     severity: "warning",
     meaning: "Updates leave more and more blocks behind, and the oldest checkpoint has waited for longer than `targetLag`.",
     facts: { blocks: Schema.Int, within: Schema.Finite, lag: Schema.Finite },
-    message: ({ blocks, lag, within }) => {
-      return `the backlog has grown by ${blocks} blocks in ${spanText(within)}, and the lag is ${spanText(lag)}`
+    message: ({ blocks, lag, within }, { many }) => {
+      return `the backlog has grown by ${blocks} ${many} in ${spanText(within)}, and the lag is ${spanText(lag)}`
     },
     cure: () => "Ask the provers what `lignum status` says. Busy workers need help, and idle ones a higher price or larger updates."
   }),
@@ -43,9 +43,9 @@ export const watchingConditions = {
     severity: "warning",
     meaning: "Blocks have waited for an update for half of `idleFallback`. The alarm stays on during the turns.",
     facts: { idle: Schema.Finite, left: Schema.Finite },
-    message: ({ idle, left }) => {
+    message: ({ idle, left }, { many }) => {
       const turns = left > 0 ? `begin ${when(left)}` : "have begun"
-      return `no prover has settled the waiting blocks for ${spanText(idle)}: turns ${turns}`
+      return `no prover has settled the waiting ${many} for ${spanText(idle)}: turns ${turns}`
     },
     cure: () => "Check that the ledger answers and that the price covers the provers' cost. Ask them what `lignum status` says."
   }),
@@ -53,25 +53,25 @@ export const watchingConditions = {
     severity: "blocking",
     meaning: "Half of the time from the first turn to `proofDeadline` has passed without an update, or a revert is announced.",
     facts: { tip: Schema.Int, left: Schema.Finite, isAnnounced: Schema.Boolean },
-    message: ({ isAnnounced, left, tip }) =>
+    message: ({ isAnnounced, left, tip }, { one }) =>
       (isAnnounced ? "a revert is announced: " : "") +
-      `anyone can revert the checkpoints after block ${tip} ${when(left)}, unless an update comes first`,
+      `anyone can revert the checkpoints after ${one} ${tip} ${when(left)}, unless an update comes first`,
     cure: () => "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock."
   }),
   VerifiersOff: kind({
     severity: "blocking",
     meaning: "All verifiers are switched off. L1 settles nothing and reverts nothing.",
     facts: {},
-    message: () => "all verifiers are switched off, so no block can be settled",
+    message: (_, { one }) => `all verifiers are switched off, so no ${one} can be settled`,
     cure: () => "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md."
   }),
   SuccessorPending: kind({
     severity: "warning",
     meaning: "A contract is named that replaces the state update, and it is not installed yet.",
     facts: { contract: Address, left: Schema.Finite, skipsProofsTo: Schema.optionalKey(Schema.Int) },
-    message: ({ contract, left, skipsProofsTo }) =>
+    message: ({ contract, left, skipsProofsTo }, { one }) =>
       `a decision has named ${contract} as the next state update: anyone can install it ${when(left)}` +
-      (skipsProofsTo === undefined ? "" : `. It skips the proofs up to block ${skipsProofsTo}`),
+      (skipsProofsTo === undefined ? "" : `. It skips the proofs up to ${one} ${skipsProofsTo}`),
     cure: () => "If that is planned, give the provers the new `join.json`. If not, withdraw it: see docs/rollup/decisions.md."
   }),
   CheckpointsStalled: kind({
@@ -101,7 +101,7 @@ export const watchingConditions = {
     severity: "warning",
     meaning: "The vault owes prover fees for settled blocks.",
     facts: { owed: Schema.BigIntFromString },
-    message: ({ owed }) => `the vault owes ${ether(owed)} to provers for settled blocks`,
+    message: ({ owed }, { many }) => `the vault owes ${ether(owed)} to provers for settled ${many}`,
     cure: () =>
       "Run `lignum post` or the sequencer with the paying account. Any account can call `fund()` on the vault. " +
       "After a theft of keys, first read \"False fees\" in docs/rollup/decisions.md."

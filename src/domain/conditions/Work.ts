@@ -13,7 +13,7 @@ export const workConditions = {
     severity: "blocking",
     meaning: "Checkpoints wait, nothing brings the next update closer, and no other alarm explains it.",
     facts: { tip: BlockNumber, reason: Schema.String, cure: Schema.String },
-    message: ({ reason, tip }) => `checkpoints wait, and the tip stays at block ${tip}: ${reason}`,
+    message: ({ reason, tip }, { one }) => `checkpoints wait, and the tip stays at ${one} ${tip}: ${reason}`,
     cure: ({ cure }) => cure,
     usualCure: "Do what the alarm says. It names what the node waits for."
   }),
@@ -33,7 +33,7 @@ export const workConditions = {
     facts: { role: Schema.String, failure: Schema.String },
     about: "role",
     message: ({ failure, role }) => `the ${role} fails again and again: ${failure}`,
-    cure: () => "Fix what the failure names. The node keeps restarting the role, and its other roles run."
+    cure: (_, { self }) => `Fix what the failure names. The ${self} keeps restarting the role, and its other roles run.`
   }),
   StepFailing: kind({
     severity: "warning",
@@ -41,8 +41,8 @@ export const workConditions = {
     meaning: "A step that the node repeats keeps failing.",
     facts: { step: Schema.String, failure: Schema.String },
     about: "step",
-    message: ({ failure, step }) => `the node cannot ${step}: ${failure}`,
-    cure: () => "Fix what the failure names. The node keeps trying."
+    message: ({ failure, step }, { self }) => `the ${self} cannot ${step}: ${failure}`,
+    cure: (_, { self }) => `Fix what the failure names. The ${self} keeps trying.`
   }),
   ProverFailing: kind({
     severity: "blocking",
@@ -57,8 +57,8 @@ export const workConditions = {
     severity: "blocking",
     meaning: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible.",
     facts: { system: Schema.String, distance: Schema.Int, maxBlocks: Schema.Int, maxHeaders: Schema.Int },
-    message: ({ distance, maxBlocks, maxHeaders, system }) =>
-      `a checkpoint is ${distance} blocks away, and an update of ${system} reaches ${maxBlocks} blocks and ${maxHeaders} headers`,
+    message: ({ distance, maxBlocks, maxHeaders, system }, { many }) =>
+      `a checkpoint is ${distance} ${many} away, and an update of ${system} reaches ${maxBlocks} ${many} and ${maxHeaders} headers`,
     cure: () => "Raise `settling.maxBlocks` or the proof system's `maxHeaders`, or have the rollup lower its `checkpointInterval`."
   }),
   JobsStuck: kind({
@@ -74,16 +74,17 @@ export const workConditions = {
     severity: "warning",
     meaning: "Another prover settles its own proofs in place of this node's. The node stands back: it proves only blocks that wait.",
     facts: { proofs: Schema.Int, paid: Schema.Int, updates: Schema.Int },
-    message: ({ paid, proofs, updates }) =>
-      `L1 paid for ${paid} of this node's ${proofs} proofs in ${updates} updates, so the node stands back and proves only blocks that wait`,
+    message: ({ paid, proofs, updates }, { many }) =>
+      `L1 paid for ${paid} of this node's ${proofs} proofs in ${updates} updates, so the node stands back and proves only ${many} that wait`,
     cure: () => "Check that the node has peers. It proves again by itself once its proofs are paid. `work.standBack` set to false makes it prove at a loss."
   }),
   NoBlocksAssigned: kind({
     severity: "warning",
     meaning: "The rollup assigns its blocks to registered provers, and this prover is not registered. Its proofs earn no prover fees.",
     facts: { account: Address },
-    message: ({ account }) => `the rollup pays a block's fees only to its assignee, and ${account} gets no blocks because it is not registered`,
-    cure: () => "Run `lignum register` with the node's configuration. This locks a bond. Blocks are assigned to it from the next update on."
+    message: ({ account }, { many, one }) =>
+      `the rollup pays a ${one}'s fees only to its assignee, and ${account} gets no ${many} because it is not registered`,
+    cure: (_, { Many }) => `Run \`lignum register\` with the node's configuration. This locks a bond. ${Many} are assigned to it from the next update on.`
   }),
   LeaderShunned: kind({
     severity: "warning",
@@ -99,18 +100,19 @@ export const workConditions = {
       "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has.",
     facts: { reason: Schema.String, invalid: Schema.optionalKey(Schema.Boolean) },
     message: ({ invalid, reason }) => `the ledger ${invalid ? "gives an invalid answer" : "does not answer"}: ${reason}`,
-    cure: ({ invalid }) =>
+    cure: ({ invalid }, { one, self }) =>
       invalid
         ? "Check that `ledger` in the configuration names a ledger, and tell the rollup's team: `lignum check ledger URL` shows what to correct."
-        : "Check that the rollup's sequencer runs, and that `ledger.url` is its address. The node goes on by itself once it answers.",
+        : `Check that the rollup's ${one === "batch" ? "validators answer" : "sequencer answers"} at \`ledger.url\`. ` +
+          `The ${self} goes on by itself once the ledger answers.`,
     usualCure:
-      "Check that the rollup's sequencer runs, and that `ledger.url` is its address. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+      "Check that the rollup's validators or its sequencer answer at `ledger.url`. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
   }),
   LedgerContradicted: kind({
     severity: "blocking",
     meaning: "A ledger has another block than a live checkpoint on L1. The node proves none of that ledger's blocks after the checkpoint before it.",
     facts: { ledger: Schema.String, block: Schema.Int },
-    message: ({ block, ledger }) => `L1 has a checkpoint of block ${block}, and the ledger at ${ledger} has another block with that number`,
+    message: ({ block, ledger }, { one }) => `L1 has a checkpoint of ${one} ${block}, and the ledger at ${ledger} has another ${one} with that number`,
     cure: () =>
       "Tell the ledger's operator, or add another server to `ledger.url`. After a revert, check that the L1 provider is up to date. The node goes on by itself once a server agrees with L1."
   }),
@@ -119,7 +121,7 @@ export const workConditions = {
     meaning: "The ledger's answer with a block's witness has more than 16 MiB. The node cannot prove that block, and asks again every five minutes.",
     /** `limit` is in bytes. */
     facts: { block: BlockNumber, limit: Schema.Int },
-    message: ({ block, limit }) => `the ledger's answer with the witness of block ${block} has more than ${limit} bytes`,
+    message: ({ block, limit }, { one }) => `the ledger's answer with the witness of ${one} ${block} has more than ${limit} bytes`,
     cure: () => "Ask the rollup's team to serve the large part of the witness as a file, at `GET /witness-file`: docs/rollup/ledger.md shows how."
   }),
   WitnessFileTooLarge: kind({
@@ -128,7 +130,7 @@ export const workConditions = {
     meaning: "A block's witness file is larger than the node's limit. The node does not download it, and quarantines the job.",
     /** `size` is in bytes, `limit` in MiB. */
     facts: { block: BlockNumber, size: Schema.Int, limit: Schema.Int },
-    message: ({ block, limit, size }) => `the witness file of block ${block} has ${size} bytes, and \`ledger.maxWitnessFile\` allows ${limit} MiB`,
+    message: ({ block, limit, size }, { one }) => `the witness file of ${one} ${block} has ${size} bytes, and \`ledger.maxWitnessFile\` allows ${limit} MiB`,
     cure: () => "Raise `ledger.maxWitnessFile` if the disk has room, and restart the node. It tries again within minutes."
   }),
   WitnessFileDiffers: kind({
@@ -136,8 +138,8 @@ export const workConditions = {
     expires: "5 minutes",
     meaning: "The ledger sent a witness file with another size or hash than the witness names. The node refuses the file, and the job's attempt fails.",
     facts: { block: BlockNumber, expected: WitnessFileRef, found: WitnessFileRef },
-    message: ({ block, expected, found }) =>
-      `the witness file of block ${block} must have ${expected.size} bytes with the SHA-256 ${expected.sha256}, ` +
+    message: ({ block, expected, found }, { one }) =>
+      `the witness file of ${one} ${block} must have ${expected.size} bytes with the SHA-256 ${expected.sha256}, ` +
       `but the ledger sent ${found.size > expected.size ? "at least " : ""}${found.size} bytes with ${found.sha256}`,
     cure: () => "Tell the rollup's team, and check any proxy in front of the ledger. The node goes on by itself once the file is right."
   }),

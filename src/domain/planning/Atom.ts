@@ -34,6 +34,3 @@ const longest = 2 ** 16
 export type AtomKey = number
 
 export const atomKey = ({ from, to }: Range): AtomKey => from * longest + Math.min(to - from, longest - 1)
-
-/** Describes an atom for people. */
-export const describeRange = ({ from, to }: Range): string => to - from === 1 ? `block ${to}` : `blocks ${from + 1} to ${to}`

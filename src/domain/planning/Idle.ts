@@ -3,8 +3,8 @@
  */
 import { Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
-import { describeRange } from "./Atom.ts"
 import { type Decision, explain, Reason } from "./Strategy.ts"
+import { blockUnit, rangeText, type Unit } from "../BatchWords.ts"
 
 export const Idle = Schema.TaggedUnion({
   /** No host proves for this operator at the moment. */
@@ -25,16 +25,16 @@ export const idleBeside = ([first, ...others]: ReadonlyArray<Decision>): Idle =>
     : { _tag: "PassedOver", from: BlockNumber.make(first.atom.from), to: BlockNumber.make(first.atom.to), reason: first.reason, others: others.length }
 
 /** @param waiting the jobs that no host has begun */
-export const explainIdle = (idle: Idle, waiting = 0): string => {
+export const explainIdle = (idle: Idle, waiting = 0, unit: Unit = blockUnit): string => {
   switch (idle._tag) {
     case "NoHost":
       return "no host proves at the moment"
     case "HostsStopping":
       return "every host is about to stop"
     case "NothingWaits":
-      if (waiting === 0) return "no block waits for a proof"
+      if (waiting === 0) return `no ${unit.one} waits for a proof`
       return "jobs wait, but each host pauses after a failure or cannot do them"
     case "PassedOver":
-      return `${describeRange(idle)}: ${explain(idle.reason)}` + (idle.others === 0 ? "" : `; ${idle.others} more are skipped`)
+      return `${rangeText(idle, unit)}: ${explain(idle.reason)}` + (idle.others === 0 ? "" : `; ${idle.others} more are skipped`)
   }
 }

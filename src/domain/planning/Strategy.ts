@@ -6,10 +6,11 @@ import { Wei } from "../Amount.ts"
 import type { Piece } from "../forest/Forest.ts"
 import { Address } from "../Hash.ts"
 import type { PassedOver } from "./ReservationPrice.ts"
-import { type Atom, describeRange, type Range } from "./Atom.ts"
+import { type Atom, type Range } from "./Atom.ts"
 import type { Claim } from "./Peers.ts"
 import type { Member, Rendezvous } from "./Rendezvous.ts"
 import { shortAmount } from "../Ether.ts"
+import { rangeText, type Unit } from "../BatchWords.ts"
 
 /** Why an atom is taken or skipped. Times are in milliseconds. */
 export const Reason = Schema.TaggedUnion({
@@ -94,7 +95,7 @@ export interface Decision<P extends Piece = Piece> {
   readonly reason: Reason
 }
 
-export const describeDecision = ({ atom, reason }: Decision): string => `${describeRange(atom)}: ${explain(reason)}`
+export const describeDecision = ({ atom, reason }: Decision, unit: Unit): string => `${rangeText(atom, unit)}: ${explain(reason)}`
 
 /** The facts that a strategy may use. Times are in milliseconds since 1970. */
 export interface PlanningSituation<P extends Piece = Piece> {

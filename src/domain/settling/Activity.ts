@@ -7,6 +7,7 @@ import { Address } from "../Hash.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import { explainOutbox, OutboxActivity } from "../outbox/Activity.ts"
 import { explainNoUpdate, NoUpdate } from "./UpdatePlan.ts"
+import { blockUnit, type Unit } from "../BatchWords.ts"
 
 /** The blocks of an update, both included. */
 const blocks = { first: BlockNumber, last: BlockNumber }
@@ -50,12 +51,12 @@ export type Activity = typeof Activity.Type
 export const isWaiting: (activity: Activity) => boolean = Schema.is(Schema.Union([Waiting, Obstacle.cases.Held]))
 
 /** A state for people. It has no times, so that it stays the same while the state does. */
-export const explainActivity = (activity: Activity): string => {
+export const explainActivity = (activity: Activity, unit: Unit = blockUnit): string => {
   switch (activity._tag) {
     case "Starting":
       return "starting"
     case "RevertAhead":
-      return `${explainNoUpdate(activity.because)}; checkpoint ${activity.checkpoint} is reverted unless it is proven soon`
+      return `${explainNoUpdate(activity.because, unit)}; checkpoint ${activity.checkpoint} is reverted unless it is proven soon`
     case "RacingDisabled":
       return "racing is disabled: waiting for this node's turn"
     case "VerifierOff":
@@ -63,14 +64,14 @@ export const explainActivity = (activity: Activity): string => {
     case "AnotherProversTurn":
       return `only ${activity.holder} may submit in its turn: waiting for the next one`
     case "AnotherProversRun":
-      return `${activity.leader} leads blocks ${activity.first} to ${activity.last}: waiting for its update`
+      return `${activity.leader} leads ${unit.many} ${activity.first} to ${activity.last}: waiting for its update`
     case "AwaitsRaise":
-      return `holds blocks ${activity.first} to ${activity.last} back: the price is too low for this node, ` +
-        "and flags count only while blocks wait"
+      return `holds ${unit.many} ${activity.first} to ${activity.last} back: the price is too low for this node, ` +
+        `and flags count only while ${unit.many} wait`
     case "OthersGoFirst":
-      return `lets others go first with blocks ${activity.first} to ${activity.last}`
+      return `lets others go first with ${unit.many} ${activity.first} to ${activity.last}`
     case "Assembling":
-      return `assembling blocks ${activity.first} to ${activity.last}` +
+      return `assembling ${unit.many} ${activity.first} to ${activity.last}` +
         (activity.ancestryOf === null ? "" : ` with their ancestry of checkpoint ${activity.ancestryOf}`)
     case "Sending":
       return explainOutbox(activity.transaction)
@@ -78,6 +79,6 @@ export const explainActivity = (activity: Activity): string => {
     case "Failed":
       return explainObstacle(activity)
     default:
-      return explainNoUpdate(activity)
+      return explainNoUpdate(activity, unit)
   }
 }

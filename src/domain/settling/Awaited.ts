@@ -7,6 +7,7 @@ import { isLossLimit } from "../outbox/GasPolicy.ts"
 import type { PlannerView } from "../planning/PlannerView.ts"
 import { explain } from "../planning/Strategy.ts"
 import { type Activity, explainActivity } from "./Activity.ts"
+import { blockUnit, type Unit } from "../BatchWords.ts"
 
 /** A job that one of the node's hosts works on. */
 export interface RunningJob {
@@ -39,6 +40,8 @@ export interface WaitFacts {
   readonly raceLength: number
   /** The time in which flags raise the price once more (FM-7). */
   readonly raiseTime: number
+  /** Default: blocks. */
+  readonly unit?: Unit
 }
 
 /** A step on the way to the next update. */
@@ -70,7 +73,7 @@ const limits = {
 const cures = {
   node: "Read the log, and fix what it names. If it names nothing, restart the node and report the case.",
   proof: "Check the host and its prover: `lignum jobs list` shows the attempts. `proving.timeLimit` ends a proof that hangs.",
-  price: "Lower `work.reservationPrice`, or wait until the block pays more or another prover proves it.",
+  price: "Lower `work.reservationPrice`, or wait until the proof pays more or another prover makes it.",
   raise: "Too few provers flag. The node settles again before turns begin. If `flagging.provingCost` is too high, lower it.",
   ledger: "Check that `ledger` in the configuration names a ledger that is in sync.",
   transaction: "Look up the node's account on L1, and check the L1 providers and the limits in `settling`.",
@@ -97,25 +100,28 @@ const forAnyJob = ({ longestJobs, running }: WaitFacts): number =>
 
 const forJob = (facts: WaitFacts, { block, fraction, host, kind, stage }: RunningJob): Awaited => {
   const silence = allowedSilence(facts.longestJobs.get(kind))
-  const reason = `the ${kind} job for block ${block} makes no progress on ${host} (${stage})`
+  const { one } = facts.unit ?? blockUnit
+  const reason = `the ${kind === "block" ? one : kind} job for ${one} ${block} makes no progress on ${host} (${stage})`
   // An update that does not pay is made again for more blocks, until the node's patience ends.
   return kind === "block" || kind === "merge"
     ? awaited(`${kind} ${block} ${stage}`, silence, reason, cures.proof, fraction)
     : awaited(`${kind} ${stage}`, silence + facts.patience, reason, cures.proof, fraction)
 }
 
-const forSettler = ({ activity }: WaitFacts): Awaited => awaited("settler", limits.node, `the settler stays at "${explainActivity(activity)}"`, cures.node)
+const forSettler = ({ activity, unit }: WaitFacts): Awaited => {
+  return awaited("settler", limits.node, `the settler stays at "${explainActivity(activity, unit)}"`, cures.node)
+}
 
 /** The proof of the block after the tip. */
 const forProof = (facts: WaitFacts): Awaited => {
-  const { longestJobs, planner, running, tip } = facts
+  const { longestJobs, planner, running, tip, unit = blockUnit } = facts
   const block = tip + 1
   if (planner === undefined || planner.provenTo.number >= block) return forSettler(facts)
-  const lacking = `block ${block} has no proof`
+  const lacking = `${unit.one} ${block} has no proof`
   const own = running.find((job) => job.kind === "block" && job.block === block)
   if (own !== undefined) return forJob(facts, own)
   if (planner.head.number < block) {
-    return awaited("ledger", limits.others, `the ledger has not given block ${block}`, cures.ledger)
+    return awaited("ledger", limits.others, `the ledger has not given ${unit.one} ${block}`, cures.ledger)
   }
   const peer = planner.elsewhere.find(({ from, to }) => from < block && block <= to)
   if (peer !== undefined) {
@@ -134,10 +140,10 @@ const forProof = (facts: WaitFacts): Awaited => {
 }
 
 const forAssembly = (facts: WaitFacts, last: number): Awaited => {
-  const { lastFailure, queued, running } = facts
+  const { lastFailure, queued, running, unit = blockUnit } = facts
   const [job] = running.filter(({ block, kind }) => kind !== "block" && block <= last).toSorted((a, b) => a.block - b.block)
   if (job !== undefined) return forJob(facts, job)
-  const reason = `the update to block ${last} is not assembled`
+  const reason = `the update to ${unit.one} ${last} is not assembled`
   if (queued > 0 && running.length > 0) return awaited("queue", forAnyJob(facts), `${reason}: all hosts are busy`, cures.proof)
   return awaited("assembly", limits.node, `${reason}: ${lastFailure ?? "no host works on it"}`, cures.node)
 }
@@ -157,7 +163,7 @@ const forTransaction = (facts: WaitFacts, transaction: OutboxActivity): Awaited 
 /** The step that the next update waits for. */
 export const awaitedBy = (facts: WaitFacts): Awaited => {
   const { activity, lastFailure, longestJobs, now, patience, raceLength } = facts
-  const said = explainActivity(activity)
+  const said = explainActivity(activity, facts.unit)
   const forRival = Math.max(limits.others, 3 * (longestJobs.get("submission") ?? 0))
   switch (activity._tag) {
     case "RevertAhead":

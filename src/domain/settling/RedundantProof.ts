@@ -7,6 +7,7 @@ import { BlockNumber } from "../Amount.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import type { Proof } from "../Proof.ts"
 import { redundantEarnings, type StatedTransition, type Transition, transitionClaim } from "../contracts/Transition.ts"
+import { blockUnit, type Unit } from "../BatchWords.ts"
 
 /** The blocks of the turn, both included. */
 export const TurnBlocks = Schema.Struct({ first: BlockNumber, last: BlockNumber })
@@ -43,29 +44,31 @@ export type TurnActivity = typeof TurnActivity.Type
 export const isOver: (activity: TurnActivity) => boolean = Schema.is(Over)
 
 /** The transaction as its owner calls it. */
-export const redundantSubject = ({ first, last }: TurnBlocks): string => `the redundant proof of blocks ${first} to ${last}`
+export const redundantSubject = ({ first, last }: TurnBlocks, unit: Unit): string => {
+  return `the redundant proof of ${unit.many} ${first} to ${last}`
+}
 
-export const explainTurn = (activity: TurnActivity): string => {
+export const explainTurn = (activity: TurnActivity, unit: Unit = blockUnit): string => {
   switch (activity._tag) {
     case "Held":
     case "Failed":
       return explainObstacle(activity)
     case "WindowClosed":
-      return `${redundantSubject(activity)} is not needed: its time is over`
+      return `${redundantSubject(activity, unit)} is not needed: its time is over`
     case "NotClaimable":
-      return `${redundantSubject(activity)} is not needed: L1 takes none, or the update was of other blocks than this ledger has`
+      return `${redundantSubject(activity, unit)} is not needed: L1 takes none, or the update was of other ${unit.many} than this ledger has`
     case "AllOwn":
-      return `${redundantSubject(activity)} would earn nothing: this node proved every block that pays`
+      return `${redundantSubject(activity, unit)} would earn nothing: this node proved every ${unit.one} that pays`
     case "OtherSystemNeeded":
-      return `${redundantSubject(activity)} must use another proof system than ${activity.system}, and this node has no other`
+      return `${redundantSubject(activity, unit)} must use another proof system than ${activity.system}, and this node has no other`
     case "Gathering":
-      return `gathering proofs for ${redundantSubject(activity)}`
+      return `gathering proofs for ${redundantSubject(activity, unit)}`
     case "ProofMissing":
-      return `${redundantSubject(activity)} waits: there is no proof of block ${activity.block}`
+      return `${redundantSubject(activity, unit)} waits: there is no proof of ${unit.one} ${activity.block}`
     case "OnlyCopies":
-      return `${redundantSubject(activity)} waits: copied leaves earn nothing, and this node has no proof of its own`
+      return `${redundantSubject(activity, unit)} waits: copied leaves earn nothing, and this node has no proof of its own`
     case "TurnUsed":
-      return `${redundantSubject(activity)} is ${activity.confirmed ? "done" : "on its way"}`
+      return `${redundantSubject(activity, unit)} is ${activity.confirmed ? "done" : "on its way"}`
   }
 }
 

@@ -7,6 +7,7 @@ import type { BlockRef } from "../Block.ts"
 import type { Checkpoint } from "../Checkpoint.ts"
 import type { BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
+import type { Unit } from "../BatchWords.ts"
 
 /** How large updates should be. Every update has a fixed cost on L1, so that small ones waste gas and large ones wait. */
 export interface UpdatePolicy {
@@ -40,24 +41,24 @@ export const NoUpdate = Schema.TaggedUnion({
 export type NoUpdate = typeof NoUpdate.Type
 
 /** The reason for people (ND-5). */
-export const explainNoUpdate = (reason: NoUpdate): string => {
+export const explainNoUpdate = (reason: NoUpdate, unit: Unit): string => {
   switch (reason._tag) {
     case "NoCheckpoint":
-      return `no checkpoint beyond block ${reason.tip}`
+      return `no checkpoint beyond ${unit.one} ${reason.tip}`
     case "NoProof":
-      return `no proof continues block ${reason.tip}`
+      return `no proof continues ${unit.one} ${reason.tip}`
     case "TipUnseen":
       return "the planner has not seen the new tip yet"
     case "NotCheckpointed":
-      return `no checkpoint continues block ${reason.block}`
+      return `no checkpoint continues ${unit.one} ${reason.block}`
     case "PieceTooLarge":
-      return `the first proof covers more than ${reason.most} blocks`
+      return `the first proof covers more than ${reason.most} ${unit.many}`
     case "CheckpointTooFar":
-      return `the checkpoint after block ${reason.block} is that of block ${reason.checkpoint}, and a proof reaches at most ${reason.most} blocks ahead: the rollup has to register checkpoints more often`
+      return `the checkpoint after ${unit.one} ${reason.block} is that of ${unit.one} ${reason.checkpoint}, and a proof reaches at most ${reason.most} ${unit.many} ahead: the rollup has to register checkpoints more often`
     case "TooFewBlocks":
-      return `${reason.ready} of ${reason.wanted} blocks for an update`
+      return `${reason.ready} of ${reason.wanted} ${unit.many} for an update`
     case "NotMerged":
-      return `the proofs up to block ${reason.block} are being merged`
+      return `the proofs up to ${unit.one} ${reason.block} are being merged`
   }
 }
 

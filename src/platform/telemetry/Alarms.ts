@@ -14,6 +14,8 @@ import { Alarm } from "../../domain/Alarm.ts"
 import { type Condition, subjectOf, timesOf } from "../../domain/Condition.ts"
 import { PartStopped } from "../process/Part.ts"
 import { uptime } from "../time/Uptime.ts"
+import type { Speaker } from "../../domain/conditions/Words.ts"
+import { CurrentSpeaker } from "./Speaker.ts"
 
 /** Whoever looks for conditions. A source with a name is the same source after its role has restarted. */
 export type Source = string | object
@@ -34,6 +36,7 @@ export interface Observation {
 /** What one source sees of one condition. */
 interface Sighting {
   condition: Condition
+  readonly speaker: Speaker
   readonly since: number
   reports: number
   hasLasted: boolean
@@ -59,8 +62,14 @@ class Board {
   #active: ReadonlyMap<string, ActiveAlarm> = new Map()
   readonly #timers: FiberMap.FiberMap<Sighting>
   readonly #shown: SubscriptionRef.SubscriptionRef<ReadonlyArray<Alarm>>
+  readonly #speaker: Speaker
 
-  constructor(timers: FiberMap.FiberMap<Sighting>, shown: SubscriptionRef.SubscriptionRef<ReadonlyArray<Alarm>>) {
+  constructor(
+    timers: FiberMap.FiberMap<Sighting>,
+    shown: SubscriptionRef.SubscriptionRef<ReadonlyArray<Alarm>>,
+    speaker: Speaker
+  ) {
+    this.#speaker = speaker
     this.#timers = timers
     this.#shown = shown
   }
@@ -87,9 +96,11 @@ class Board {
     { after, expires, isSample = false, since }: Observation
   ): Effect.fn.Return<void> {
     const now = yield* uptime
+    // A host learns of the rollup's source only after it has its alarms.
+    const speaker = { ...this.#speaker, ...yield* CurrentSpeaker }
     const [before, seen] = [this.#sightings.get(source), new Map<string, Sighting>()]
     for (const condition of conditions) {
-      const sighting = before?.get(keyOf(condition)) ?? { condition, since: since ?? now, reports: 0, hasLasted: false }
+      const sighting = before?.get(keyOf(condition)) ?? { condition, speaker, since: since ?? now, reports: 0, hasLasted: false }
       seen.set(keyOf(condition), Object.assign(sighting, { condition }))
     }
     if (seen.size === 0) this.#sightings.delete(source)
@@ -128,10 +139,10 @@ class Board {
   readonly #publish: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     const [now, timeOfDay] = [yield* uptime, yield* Clock.currentTimeMillis]
     const [before, active] = [this.#active, new Map<string, ActiveAlarm>()]
-    for (const [key, { condition, hasLasted }] of [...this.#sightings.values()].flatMap((seen) => [...seen])) {
+    for (const [key, { condition, hasLasted, speaker }] of [...this.#sightings.values()].flatMap((seen) => [...seen])) {
       if (!hasLasted || active.has(key)) continue
       const { alarm: { since }, began } = before.get(key) ?? { alarm: { since: timeOfDay }, began: now }
-      active.set(key, { alarm: new Alarm({ cause: condition, since }), began })
+      active.set(key, { alarm: new Alarm({ cause: condition, since, ...speaker }), began })
     }
     const isSame = ([key, { alarm }]: [string, ActiveAlarm]) => before.get(key)?.alarm.message === alarm.message
     if (active.size === before.size && [...active].every(isSame)) return
@@ -160,7 +171,7 @@ export class Alarms extends Context.Service<Alarms, {
     Alarms,
     Effect.gen(function*() {
       const shown = yield* SubscriptionRef.make<ReadonlyArray<Alarm>>([])
-      const { observe, remind } = new Board(yield* FiberMap.make<Sighting>(), shown)
+      const { observe, remind } = new Board(yield* FiberMap.make<Sighting>(), shown, yield* CurrentSpeaker)
       yield* Effect.forkScoped(Effect.forever(Effect.delay(remind, reminderInterval)))
       return Alarms.of({ observe, changes: SubscriptionRef.changes(shown) })
     })

@@ -1,7 +1,7 @@
 /**
  * Log lines with a code, by which programs and documents know them.
  */
-import { Context, Effect } from "effect"
+import { Effect } from "effect"
 
 /** What happened. A code stays the same while the wording may change. Alarms have codes of their own: `domain/Alarm.ts`. */
 export type EventCode =
@@ -24,6 +24,3 @@ export type EventCode =
  */
 export const logEvent = (code: EventCode, message: string, facts: Readonly<Record<string, string | number>> = {}): Effect.Effect<void> =>
   Effect.annotateLogs(Effect.logInfo(message), { code, ...facts })
-
-/** Makes the text log say "batch" from now on. A host learns of the source only after its log has begun. */
-export const LogBatches = Context.Reference<() => void>("lignum/LogBatches", { defaultValue: () => () => {} })

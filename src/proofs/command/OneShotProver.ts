@@ -12,6 +12,7 @@ import { ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
 import { awaitMemory, type CommandProver, type CommandSettings } from "./CommandProver.ts"
 import { LocalWitness, localWitness } from "./LocalWitness.ts"
 import { limitOfRequest } from "./RequestLimit.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 /** How much of a wrong answer is shown, in characters. */
 const shownOutput = 200
@@ -91,7 +92,8 @@ export const oneShotProver = Effect.fnUntraced(
       prove: Effect.fnUntraced(function*(statement, witness, onProgress) {
         const request = { request: "prove", statement: claimOf(statement), witness: yield* localWitness(witness) } as const
         yield* awaitMemory(settings, "prove", onProgress)
-        return Buffer.from((yield* askForProof(`block ${witness.header.number}`, request)).slice(2), "hex")
+        const subject = `${(yield* ledgerUnit).one} ${witness.header.number}`
+        return Buffer.from((yield* askForProof(subject, request)).slice(2), "hex")
       }, Effect.scoped),
       verify: Effect.fnUntraced(function*(range) {
         const verdict = yield* Effect.orDie(ask({ request: "verify", ...blockOf(range) }, Verdict))

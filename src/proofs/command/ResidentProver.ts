@@ -18,6 +18,7 @@ import { localWitness } from "./LocalWitness.ts"
 import type { Answer, Part, Request } from "./Messages.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { askWithParts } from "./MissingParts.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 /** The largest output of `encode`. The gas of one transaction pays for less calldata. */
 const largestUpdate = 2 * 2 ** 20
@@ -105,24 +106,29 @@ export const residentProver = Effect.fnUntraced(function*(
   return {
     restart: (part) => ({ prover, verifier })[part].restart,
     prove: (statement, witness, onProgress) =>
-      produce(
-        "prove",
-        `block ${witness.header.number}`,
-        onProgress,
-        (output) => Effect.map(localWitness(witness), (local) => ({ request: "prove", statement, witness: local, output }))
-      ),
+      Effect.flatMap(ledgerUnit, ({ one }) =>
+        produce(
+          "prove",
+          `${one} ${witness.header.number}`,
+          onProgress,
+          (output) => Effect.map(localWitness(witness), (local) => ({ request: "prove", statement, witness: local, output }))
+        )),
     merge: ({ left, merger, right, statement }, onProgress) =>
-      produce("merge", `the merge of ${statement.leaves.length} blocks`, onProgress, (output, folder) =>
+      Effect.flatMap(ledgerUnit, ({ many }) => produce("merge", `the merge of ${statement.leaves.length} ${many}`, onProgress, (output, folder) =>
         Effect.map(
           Effect.all({ left: writePart(path.join(folder, "left"), left), right: writePart(path.join(folder, "right"), right) }),
           (parts) => ({ request: "merge", statement, ...parts, merger, output })
-        )),
+        ))),
     encode: ({ ancestry, parts, submitter }, onProgress) =>
-      produce("encode", `the update of ${parts.flatMap(({ statement }) => statement.leaves).length} blocks`, onProgress, (output, folder) =>
-        Effect.map(
-          Effect.forEach(parts, (part, i) => writePart(path.join(folder, `part-${i}`), part)),
-          (written) => ({ request: "encode", submitter, parts: written, ancestry, output })
-        )).pipe(Effect.map((bytes): HexBytes => `0x${bytes.toString("hex")}`)),
+      Effect.flatMap(
+        ledgerUnit,
+        ({ many }) =>
+          produce("encode", `the update of ${parts.flatMap(({ statement }) => statement.leaves).length} ${many}`, onProgress, (output, folder) =>
+            Effect.map(
+              Effect.forEach(parts, (part, i) => writePart(path.join(folder, `part-${i}`), part)),
+              (written) => ({ request: "encode", submitter, parts: written, ancestry, output })
+            ))
+      ).pipe(Effect.map((bytes): HexBytes => `0x${bytes.toString("hex")}`)),
     verify: (range) =>
       inTurn(verifying, objection(range)).pipe(
         // A verifier that fails says nothing about the proof, so its sender is not blamed.

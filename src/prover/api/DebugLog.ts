@@ -2,7 +2,7 @@
  * Tells the debug log what a node does and what it waits for, in the words of its page.
  */
 import { Effect, Stream } from "effect"
-import { wordsFor } from "../../domain/BatchWords.ts"
+import { unitFor } from "../../domain/BatchWords.ts"
 import { afterChange } from "./afterChange.ts"
 import { explainPeers } from "./explainPeers.ts"
 import type { NodeState, StateChange } from "./NodeState.ts"
@@ -11,7 +11,7 @@ import type { NodeState, StateChange } from "./NodeState.ts"
 const sentencesOf = ({ chain, peers, settling, work }: NodeState): ReadonlyArray<string> => [
   ...chain === null
     ? []
-    : [`chain: ${wordsFor(chain.settledHeight)("block")} ${chain.head.number}, proven to ${chain.provenTo.number}, settled to ${chain.tip.number}`],
+    : [`chain: ${unitFor(chain.settledHeight).one} ${chain.head.number}, proven to ${chain.provenTo.number}, settled to ${chain.tip.number}`],
   ...work === null
     ? []
     : [`proving: ${work.running.length} running${work.idle === null ? "" : `; idle: ${work.idle}`}`],

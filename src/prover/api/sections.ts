@@ -3,7 +3,7 @@
  */
 import { Record } from "effect"
 import { activeAlarm } from "../../platform/monitor/Health.ts"
-import { alarmInBatches, wordsFor } from "../../domain/BatchWords.ts"
+import { unitFor } from "../../domain/BatchWords.ts"
 import { explainDifference } from "../../domain/contracts/Audit.ts"
 import { explainFlagging } from "../../domain/fees/FlagPolicy.ts"
 import { explainIdle } from "../../domain/planning/Idle.ts"
@@ -44,14 +44,14 @@ const phaseOf = (turn: TurnStatus | null) => turn === null || turn.endsAt === nu
 
 /** Each section, as soon as all of its roles have answered. */
 export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: (views: Views) => NonNullable<NodeState[Name]> | undefined } = {
-  node: ({ node, settledHeight }) =>
+  node: ({ node }) =>
     node && {
       account: node.account,
       version: node.version,
       chainId: node.chainId,
       startedAt: node.startedAt,
       roles: node.roles,
-      alarms: node.alarms.map(activeAlarm).map((alarm) => settledHeight === undefined ? alarm : alarmInBatches(alarm))
+      alarms: node.alarms.map(activeAlarm)
     },
 
   chain: ({ l1, planner, settledHeight }) =>
@@ -79,27 +79,26 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       waiting,
       quarantined,
       // The planner knows why it requests no work, and the pool only that nothing was requested.
-      idle: idle === null ? null : wordsFor(settledHeight)(explainIdle(planner.idle ?? idle, waiting))
+      idle: idle === null ? null : explainIdle(planner.idle ?? idle, waiting, unitFor(settledHeight))
     }
   },
 
   settling: ({ settledHeight, settler }) => {
     if (settler === undefined) return undefined
     const { activity, inFlight, redundancy, turn } = settler
-    // A failure may quote what a provider says of L1's blocks.
-    const words = ({ _tag }: { readonly _tag: string }) => wordsFor(_tag === "Failed" ? undefined : settledHeight)
+    const unit = unitFor(settledHeight)
     const phase = phaseOf(turn)
     const phaseEndsAt = milliseconds(turn?.endsAt ?? null)
     return {
-      activity: words(activity)(explainActivity(activity)),
+      activity: explainActivity(activity, unit),
       waits: isWaiting(activity),
       until: "until" in activity ? activity.until : activity._tag === "AnotherProversTurn" ? phaseEndsAt : null,
       phase,
       ...turn === null ? { isPhaseUnknown: true } : {},
       phaseEndsAt,
       holder: phase === "turn" ? turn?.holder ?? null : null,
-      redundancy: redundancy && { activity: words(redundancy.activity)(explainTurn(redundancy.activity)), endsAt: milliseconds(redundancy.closesAt) },
-      sending: inFlight && { subject: wordsFor(settledHeight)(inFlight.subject), transaction: inFlight.hash }
+      redundancy: redundancy && { activity: explainTurn(redundancy.activity, unit), endsAt: milliseconds(redundancy.closesAt) },
+      sending: inFlight && { subject: inFlight.subject, transaction: inFlight.hash }
     }
   },
 

@@ -48,7 +48,7 @@ export const ledgerCheck = (url: string, deployment: Deployment): Check => {
       return found.length < urls.length ? undefined : found.find(({ _tag }) => _tag === "LedgerUnavailable") ?? found[0]
     }),
     caution: urls.length === 1 ? Effect.undefined : Effect.map(faults, (found) => {
-      return found.length === 0 ? undefined : { problem: found.map(explainCondition).join("; "), cure }
+      return found.length === 0 ? undefined : { problem: found.map((each) => explainCondition(each)).join("; "), cure }
     })
   }
 }

@@ -13,6 +13,7 @@ import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { allSystems, type OnProgress, type ProofSystem, ProvingFailed, type Submission } from "../../proofs/ProofSystem.ts"
 import { JobId, JobSpec, OutputCheck, OutputInvalid } from "./Jobs.ts"
 import { ProofFiles } from "../../proofs/ProofFiles.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 const bytesOf = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(schema: S) => {
   const codec = Schema.fromJsonString(Schema.toCodecJson(schema))
@@ -132,7 +133,8 @@ export const leastPriority = -1
 export const blockJob = Effect.fnUntraced(function*(system: ProofSystem["Service"], witness: BlockWitness, prover: Address) {
   const { header } = witness
   const gas = header.proverGasUsed
-  return spec("block", blockJobId(header.ref, prover, system.id), `the proof of block ${header.number}`, {
+  const { one } = yield* ledgerUnit
+  return spec("block", blockJobId(header.ref, prover, system.id), `the proof of ${one} ${header.number}`, {
     system,
     gas,
     bigFrom: yield* BigFrom,
@@ -144,7 +146,8 @@ export const blockJob = Effect.fnUntraced(function*(system: ProofSystem["Service
 export const ancestryJob = Effect.fnUntraced(function*(system: ProofSystem["Service"], headers: readonly [Header, ...Array<Header>]) {
   const [first] = headers
   const last = headers[headers.length - 1]!
-  return spec("ancestry", ancestryJobId(first, last), `the ancestry of block ${first.number} up to block ${last.number}`, {
+  const { one } = yield* ledgerUnit
+  return spec("ancestry", ancestryJobId(first, last), `the ancestry of ${one} ${first.number} up to ${one} ${last.number}`, {
     system,
     gas: 0n,
     bigFrom: yield* BigFrom,
@@ -160,7 +163,7 @@ const recursiveJob = Effect.fnUntraced(function*(
   { from, to }: Pick<Statement, "from" | "to">,
   input: Uint8Array
 ) {
-  const range = `blocks ${from.number + 1} to ${to.number}`
+  const range = `${(yield* ledgerUnit).many} ${from.number + 1} to ${to.number}`
   return spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the proof of ${range} for L1`, { system, gas: 0n, bigFrom: yield* BigFrom, input })
 })
 

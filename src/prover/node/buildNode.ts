@@ -16,7 +16,7 @@
  * An example: a new field of `l1` is added to `L1Config`, and used in `l1Port`. It then reaches every host, because
  * `OperatorSettings` has each field that it does not leave to a machine by name.
  */
-import { Context, Effect, Fiber, Layer, Option, Redacted, Schema, type Scope, Stream } from "effect"
+import { Context, Effect, Fiber, Layer, Option, Redacted, Schema, type Scope, Stream, Struct } from "effect"
 import { join } from "node:path"
 import type { Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
@@ -29,7 +29,7 @@ import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { heightsFrom, serversOf } from "../../chains/ledger/Heights.ts"
 import { withBlockTime } from "../../domain/ProofTimes.ts"
-import { LogBatches, logEvent } from "../../platform/telemetry/Log.ts"
+import { logEvent } from "../../platform/telemetry/Log.ts"
 import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
 import type { ProofSystem } from "../../proofs/ProofSystem.ts"
@@ -56,6 +56,7 @@ import { expectKeysOf, inRollupsOrder, ownSystems, provingSystems } from "./Proo
 import { type NodeClients, proverService } from "./ProverService.ts"
 import { roleSettings } from "./RoleSettings.ts"
 import { watchIsolation } from "../checks/Isolation.ts"
+import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
 
 export interface NodeOptions<E = never> {
   /** A proof system of the rollup's own, beside those of the configured keys. */
@@ -198,7 +199,6 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
   place: (control: Control | undefined, deployment: Deployment) => Effect.Effect<Placed, E3, R3>
 ) {
   const { data, operator, signer } = plan
-  if (operator.hasSource) yield* Effect.sync(yield* LogBatches)
   const deploying = Fiber.join(yield* Effect.forkScoped(deployment))
   const connected = yield* Effect.cached(Effect.flatMap(deploying, (known) => lastingClient(operator.l1.url, known)))
   const onL1 = Effect.provideServiceEffect(L1Client, connected)
@@ -216,4 +216,4 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
   const connect = yield* Effect.raceFirst(start, unfit)
   yield* logEvent("NodeRunning", `prover ${proverOf(operator)} is running`)
   return yield* proverService(proverOf(operator), Effect.map(connect, Context.merge(heightsOf(operator))), unfit)
-})
+}, (building, { operator }) => Effect.provideService(building, CurrentSpeaker, Struct.pick(operator, ["hasSource"])))

@@ -20,6 +20,8 @@ import { retry } from "../../platform/telemetry/Retry.ts"
 import { WitnessParts } from "../../proofs/command/MissingParts.ts"
 import { partsFrom } from "./LedgerParts.ts"
 import { HostPrefetcher, Prefetcher } from "./Prefetcher.ts"
+import type { Unit } from "../../domain/BatchWords.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 /** Delays between downloads that break. They are longer than for other questions, which cost less. */
 const downloadAgain = { first: "500 millis", longest: "30 seconds" } as const
@@ -41,8 +43,9 @@ const fetchCurrent = (options: DownloadOptions, header: Header, file: WitnessFil
     Effect.fnUntraced(function*(refusal) {
       const now = yield* (yield* LedgerSource).witness(header.number)
       if (now.header.hash !== header.hash) {
-        const reason = "the ledger has replaced the block, and its witness file with it"
-        return yield* new ProvingFailed({ subject: `block ${header.number}`, reason, retry: true, byLedger: true })
+        const { one } = yield* ledgerUnit
+        const reason = `the ledger has replaced the ${one}, and its witness file with it`
+        return yield* new ProvingFailed({ subject: `${one} ${header.number}`, reason, retry: true, byLedger: true })
       }
       if (now.file === undefined || Equal.equals(now.file, file)) return yield* refusal
       return yield* attempt(options, header, now.file)
@@ -70,9 +73,9 @@ const fetchFromAny = Effect.fnUntraced(function*(options: DownloadOptions, heade
 })
 
 /** Another attempt or host may succeed, unless the file is above the limit. */
-const asFailure = ({ number }: Header) => (error: DownloadError | ProvingFailed): ProvingFailed =>
+const asFailure = ({ number }: Header, unit: Unit) => (error: DownloadError | ProvingFailed): ProvingFailed =>
   error._tag === "ProvingFailed" ? error : new ProvingFailed({
-    subject: `block ${number}`,
+    subject: `${unit.one} ${number}`,
     reason: error.message,
     retry: error._tag !== "FileRefused" || error.condition._tag !== "WitnessFileTooLarge",
     byLedger: error._tag !== "WriteFailed"
@@ -81,9 +84,10 @@ const asFailure = ({ number }: Header) => (error: DownloadError | ProvingFailed)
 /** For a command: fails if the ledger is out of reach. */
 export const fetchOnce = Effect.fnUntraced(function*(options: DownloadOptions) {
   const ledger = yield* LedgerSource
+  const unit = yield* ledgerUnit
   const fetch: FetchWitnessFile = (header, file) =>
     fetchFromAny(options, header, file).pipe(
-      Effect.mapError(asFailure(header)),
+      Effect.mapError(asFailure(header, unit)),
       Effect.provideService(LedgerSource, ledger)
     )
   return fetch
@@ -93,11 +97,12 @@ export const fetchOnce = Effect.fnUntraced(function*(options: DownloadOptions) {
 export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptions) {
   const services = Context.pick(LedgerSource, Alarms)(yield* Effect.context<LedgerSource | Alarms>())
   const alarms = yield* Alarms
+  const unit = yield* ledgerUnit
 
   const fetch: FetchWitnessFile = Effect.fnUntraced(function*(header, file) {
     const { number } = header
-    const source = `the file of block ${number}`
-    const asking = askingLedger(`witness file of block ${number}`)
+    const source = `the file of ${unit.one} ${number}`
+    const asking = askingLedger(`witness file of ${unit.one} ${number}`)
     return yield* fetchFromAny(options, header, file).pipe(
       retry({
         ...asking,
@@ -107,7 +112,7 @@ export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptio
       }),
       Effect.tapErrorTag("FileRefused", ({ condition }) => alarms.observe(source, condition)),
       Effect.tap(alarms.observe(source, undefined)),
-      Effect.mapError(asFailure(header))
+      Effect.mapError(asFailure(header, unit))
     )
   }, Effect.provideContext(services))
   return fetch

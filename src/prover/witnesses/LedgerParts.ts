@@ -11,6 +11,7 @@ import { hashesPerRequest } from "../../domain/WitnessParts.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import type { FetchParts } from "../../proofs/command/MissingParts.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 const askServer = Effect.fnUntraced(function*(
   { name = "the ledger", witnessParts }: Ledger,
@@ -26,11 +27,12 @@ const askServer = Effect.fnUntraced(function*(
 
 /** Outlasts a restart of the ledger, and then fails the attempt, because the next one may get a better witness. */
 export const partsFrom = (ledger: Ledger): FetchParts => ({ number }, hashes) =>
-  askAny(ledger, (server) => askServer(server, number, hashes.slice(0, hashesPerRequest))).pipe(
-    retry({ what: `complete the witness of block ${number}`, pause: "3 seconds", times: 5 }),
-    Effect.mapError((failure) => {
-      const reason = `its witness lacks the part ${hashes[0]}, and no validator sends it (${failure.reason}). ` +
-        "Ask the validators to run `lignum check source`"
-      return new ProvingFailed({ subject: `block ${number}`, reason, retry: true, byLedger: true })
-    })
-  )
+  Effect.flatMap(ledgerUnit, ({ one }) =>
+    askAny(ledger, (server) => askServer(server, number, hashes.slice(0, hashesPerRequest))).pipe(
+      retry({ what: `complete the witness of ${one} ${number}`, pause: "3 seconds", times: 5 }),
+      Effect.mapError((failure) => {
+        const reason = `its witness lacks the part ${hashes[0]}, and no validator sends it (${failure.reason}). ` +
+          "Ask the validators to run `lignum check source`"
+        return new ProvingFailed({ subject: `${one} ${number}`, reason, retry: true, byLedger: true })
+      })
+    ))

@@ -12,6 +12,7 @@ import type { BlockWitness, WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { nextBlockOf, type Outline, waitingBlocks } from "../../domain/planning/NextBlock.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
 import type { FetchWitnessFile } from "../../proofs/WitnessFile.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 export interface PrefetchParts {
   readonly witness: (number: BlockNumber) => Effect.Effect<BlockWitness, unknown>
@@ -100,7 +101,7 @@ export class Prefetcher {
     this.#guesses.set(number, guess)
     return Effect.gen(function*() {
       // A validator has a batch a moment before it has its witness.
-      const quietly = { what: `read the witness of block ${number} in advance`, alarm: () => undefined }
+      const quietly = { what: `read the witness of ${(yield* ledgerUnit).one} ${number} in advance`, alarm: () => undefined }
       const { file, header } = yield* retryForever(witness(number), { ...quietly, pause: "3 seconds" })
       if (file === undefined) return
       // A scope closes in reverse order, so the download ends before its folder is deleted.

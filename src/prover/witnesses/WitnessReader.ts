@@ -10,6 +10,7 @@ import { BlockWitness } from "../../domain/BlockWitness.ts"
 import type { BlockHash } from "../../domain/Hash.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { retry, retryForever } from "../../platform/telemetry/Retry.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 /**
  * Returns the witness of another block than `hash` only if every server has replaced that block.
@@ -49,11 +50,12 @@ export const makeWitnessReader: Effect.Effect<WitnessReader, never, LedgerSource
     return witness
   })
 
+  const { one } = yield* ledgerUnit
   return (block, hash, hasFailed = false) =>
     read(block, hash, hasFailed).pipe(
-      retry({ ...askingLedger(`witness of block ${block}`), while: ({ exceededLimit }) => exceededLimit === undefined }),
+      retry({ ...askingLedger(`witness of ${one} ${block}`), while: ({ exceededLimit }) => exceededLimit === undefined }),
       retryForever({
-        what: `read the witness of block ${block}`,
+        what: `read the witness of ${one} ${block}`,
         // Only the rollup's team can make a witness smaller.
         pause: "5 minutes",
         alarm: ({ exceededLimit }) => ({ _tag: "WitnessTooLarge", block, limit: exceededLimit! })

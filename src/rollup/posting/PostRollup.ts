@@ -28,6 +28,7 @@ import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import { KnownTerms } from "../terms/KnownTerms.ts"
 import { termsReader } from "../terms/TermsFile.ts"
 import { startWatch } from "../watch/Watch.ts"
+import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
 
 export interface PostOptions {
   /** Whether another account pays. A rollup with a source knows that by itself. */
@@ -107,6 +108,7 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
   const ledgerUrl = hasSource && ledger !== undefined ? ledger.url : yield* ledgerUrlOf(rollup, path)
   const services = yield* layerView(rollup, rollup.account).pipe(
     Layer.provideMerge([Alarms.layer, RemoteLedger.layer(ledgerUrl), NodeServices.layer]),
+    Layer.provideMerge(Layer.succeed(CurrentSpeaker, { program: "post", hasSource })),
     Layer.build,
     Effect.provideService(RollupMemory, yield* viewFile(resolve(data, "l1-view.json")))
   )

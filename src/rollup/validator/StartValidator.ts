@@ -35,6 +35,7 @@ import { keepCheckingSource } from "./SourceFitness.ts"
 import { followLag } from "./SourceLag.ts"
 import { Validator, type ValidatorParts } from "./Validator.ts"
 import { guardWitnesses } from "../sources/EvmClient.ts"
+import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
 
 export interface ValidatorOptions {
   /** The path of the rollup's `join.json`. */
@@ -110,6 +111,7 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
   const services = yield* Layer.unwrap(validator).pipe(
     Layer.provideMerge(layerL1({ deployment: join, url: options.l1 })),
     Layer.provideMerge(Layer.merge(Alarms.layer, layerHttp)),
+    Layer.provide(Layer.succeed(CurrentSpeaker, { program: "validator", hasSource: true })),
     Layer.build,
     Effect.provideService(RollupMemory, yield* viewFile(resolve(options.data, "l1-view.json"))),
     Effect.catchTag("LedgerMismatch", ({ differences }) => {

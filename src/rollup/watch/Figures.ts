@@ -2,7 +2,7 @@
  * Puts a summary into words, the same for the terminal and the page.
  */
 import { ether, gwei, shortAmount } from "../../domain/AmountText.ts"
-import { heightText, wordsFor } from "../../domain/BatchWords.ts"
+import { heightText, type Unit, unitFor } from "../../domain/BatchWords.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { ProverRecord, Runway, Status, Summary } from "./Status.ts"
 
@@ -17,7 +17,7 @@ export interface Figure {
 
 const unknown = "unknown"
 
-export const inWordsOf = ({ settling }: Summary, text: string): string => wordsFor(settling.settledHeight)(text)
+export const unitIn = ({ settling }: Summary): Unit => unitFor(settling.settledHeight)
 
 const ago = ({ l1 }: Summary, at: number): string => `${spanText(l1.time - at)} ago`
 
@@ -30,10 +30,11 @@ export const windowText = (summary: Summary): string | undefined => {
 
 export const progressText = (summary: Summary): string => {
   const { checkpointedBlock, lastCheckpointAt, lastUpdateAt, settledBlock, settledHeight } = summary.settling
+  const { one } = unitIn(summary)
   const settled = settledBlock === 0
     ? `Nothing${typeof settledHeight === "number" ? ` after the chain's block ${settledHeight}` : ""} is settled on L1 yet`
-    : `L1 has settled up to block ${settledBlock}${heightText(settledHeight)}${lastUpdateAt === null ? "" : ` (${ago(summary, lastUpdateAt)})`}`
-  return inWordsOf(summary, `${settled}. Checkpoints reach block ${checkpointedBlock}, and the last came ${ago(summary, lastCheckpointAt)}.`)
+    : `L1 has settled up to ${one} ${settledBlock}${heightText(settledHeight)}${lastUpdateAt === null ? "" : ` (${ago(summary, lastUpdateAt)})`}`
+  return `${settled}. Checkpoints reach ${one} ${checkpointedBlock}, and the last came ${ago(summary, lastCheckpointAt)}.`
 }
 
 const stageTexts = { unbatched: "a batch", batched: "a checkpoint", checkpointed: "the provers" }
@@ -80,10 +81,10 @@ export const validatorFigures = ({ alarms, sourceLag, validator }: Status): Read
   ]
 }
 
-const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, reverts } }: Summary): Array<Figure> => {
+const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, reverts, settledHeight } }: Summary): Array<Figure> => {
   const past = reverts === 0 ? "" : `; ${reverts} ${reverts === 1 ? "revert" : "reverts"} so far`
   if (deadlines === null) {
-    const note = phase === "off" ? "all verifiers are off" : "the clock runs only while blocks wait"
+    const note = phase === "off" ? "all verifiers are off" : `the clock runs only while ${unitFor(settledHeight).many} wait`
     return [{ name: "turns", value: "not due", note }, { name: "earliest revert", value: "not due", note: note + past }]
   }
   const { deadlineAt, isAnnounced, revertAt, turnsAt } = deadlines
@@ -103,7 +104,7 @@ export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => {
   const terms = { name: "new terms", value: `from batch ${termsChangeAt}`, note: "`lignum terms` shows them" }
   return [
     waitFigure(summary),
-    ...deadlineFigures(summary).map((figure) => ({ ...figure, note: inWordsOf(summary, figure.note) })),
+    ...deadlineFigures(summary),
     ...termsChangeAt === null ? [] : [terms]
   ]
 }
@@ -161,7 +162,7 @@ export const proversText = (summary: Summary): string => {
 }
 
 export const proverColumns = (summary: Summary): ReadonlyArray<string> => {
-  return ["share", inWordsOf(summary, "blocks"), "earned", "updates", "last update"]
+  return ["share", unitIn(summary).many, "earned", "updates", "last update"]
 }
 
 export const proverCells = (summary: Summary, prover: ProverRecord): ReadonlyArray<string> =>

@@ -9,7 +9,7 @@ import { urlsOf } from "../../chains/l1/Providers.ts"
 import { lastingClient } from "../../chains/l1/L1Client.ts"
 import { askHeight, type HeightOf, serversOf } from "../../chains/ledger/Heights.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
-import { alarmInBatches, heightText, wordsFor } from "../../domain/BatchWords.ts"
+import { heightText, unitFor } from "../../domain/BatchWords.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
@@ -119,7 +119,7 @@ export class Watcher {
     const history = withWait(this.#known.history, readAt, rollup.progress.wait)
     this.#raised = conditions.map(({ _tag }) => _tag)
     this.#known = { readAt, isStale: false, rollup, history, validator }
-    const news = wordsFor(settledHeight)(`L1 has settled up to block ${tip}${heightText(settledHeight)}`)
+    const news = `L1 has settled up to ${unitFor(settledHeight).one} ${tip}${heightText(settledHeight)}`
     if (program !== "validator" && tip > (before ?? tip)) yield* Effect.logInfo(news)
   }).pipe(Effect.tapCause(() => Effect.sync(() => (this.#known = { ...this.#known, isStale: true }))))
 
@@ -153,10 +153,10 @@ export class Watcher {
 
   /** Answers from memory, with all alarms of the program. */
   readonly status: Effect.Effect<Status> = Effect.gen({ self: this }, function*() {
-    const { join: { chainId, registry, source }, own, program, url } = this.#options
+    const { join: { chainId, registry }, own, program, url } = this.#options
     const on = Option.getOrElse(yield* Stream.runHead(this.#parts.alarms.changes), () => [])
     const alarms = on.map((alarm) => shownAlarm(alarm, url))
-    const state = { alarms: source === undefined ? alarms : alarms.map(alarmInBatches), ...this.#known }
+    const state = { alarms, ...this.#known }
     return { verdict: verdictOf(state), program, chainId, registry, ...state, ...own && { sourceLag: own.sourceLag() } }
   })
 }

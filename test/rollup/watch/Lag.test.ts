@@ -5,7 +5,6 @@ import { createServer } from "node:http"
 import { describe, expect, it, onTestFinished } from "vitest"
 import { layerHttp } from "../../../src/chains/ledger/RemoteLedger.ts"
 import { watchLines } from "../../../src/cli/watchLines.ts"
-import { inBatches } from "../../../src/domain/BatchWords.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { followLag, measureLag } from "../../../src/rollup/validator/SourceLag.ts"
 import { conditionsOf } from "../../../src/rollup/watch/Findings.ts"
@@ -96,7 +95,6 @@ it("with a source, only the chain and L1 have blocks", () => {
   const text = watchLines(statusOf({ settledHeight: 217 }), Infinity).join("\n")
   expect(text).toContain("settled up to batch 4, which ends with the chain's block 217")
   expect(text.match(/\S+ block/g)).toEqual(["chain's block", "Last block", "final block"])
-  expect(inBatches("Blocks wait 3 L1 blocks: `block:6`")).toBe("Batches wait 3 L1 blocks: `block:6`")
 })
 
 it.for([

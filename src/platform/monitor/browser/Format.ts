@@ -33,9 +33,5 @@ export const shortAddress = (address: string): string => `${address.slice(0, 6)}
 /** A noun with its number. */
 export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`
 
-/** Blocks after `from` up to `to`. */
-export const blockRange = ({ from, to }: { readonly from: number; readonly to: number }): string =>
-  to === from + 1 ? `block ${to}` : `blocks ${from + 1} to ${to}`
-
 /** A text that starts a sentence. */
 export const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`

@@ -29,6 +29,7 @@ import { makeProofJudge } from "./ProofJudge.ts"
 import { ServedProofs } from "./ServedProofs.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
 import { TreePlanner } from "../planner/TreePlanner.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 export interface ExchangeOptions {
   /** How often to ask peers for proofs that gossip may have lost, even if none seems to be missing. */
@@ -120,13 +121,14 @@ export class ProofExchange extends Context.Service<ProofExchange, RoleShape<type
           return verdict
         })
 
+      const unit = yield* ledgerUnit
       const publish = (proof: Proof) => {
         const message = proofMessage(proof)
         const { length } = messageCodec.encode(message)
         return length <= maxMessageBytes
           ? Effect.andThen(gossip.publish(message), reached("published", hashesOf(proof)))
           : Effect.logWarning(
-            `the proof up to block ${proof.statement.to.number} is not shared, because its message has ${length} bytes and peers refuse more than ` +
+            `the proof up to ${unit.one} ${proof.statement.to.number} is not shared, because its message has ${length} bytes and peers refuse more than ` +
               `${maxMessageBytes}: build the proof system with \`bundledProofs\` or \`mergedProofs\`, and set \`maxProofBytes\``
           )
       }

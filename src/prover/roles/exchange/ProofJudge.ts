@@ -10,6 +10,7 @@ import type { FetchFile, PeerId, Verdict } from "../../gossip/ProofGossip.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { makeProofIntake } from "./ProofIntake.ts"
 import type { TreePlanner } from "../planner/TreePlanner.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 /** Number of invalid proofs to remember. */
 const rememberedRefusals = 4_096
@@ -92,7 +93,7 @@ export const makeProofJudge = Effect.fnUntraced(function*(
         }),
         Effect.catchTags({
           ProofInvalid: ({ message }) =>
-            Effect.logDebug(`${from} sent a proof of block ${statement.to.number}: ${message}`).pipe(
+            Effect.flatMap(ledgerUnit, ({ one }) => Effect.logDebug(`${from} sent a proof of ${one} ${statement.to.number}: ${message}`)).pipe(
               Effect.map((): Verdict => {
                 refuse(proof.id)
                 return "reject"

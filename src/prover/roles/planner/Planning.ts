@@ -6,7 +6,7 @@ import { Effect, FiberMap, PubSub, Schema, type Scope, Semaphore, SubscriptionRe
 import { L1 } from "../../../chains/l1/L1.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
 import type { Condition } from "../../../domain/Condition.ts"
-import { type Atom, type AtomKey, atomKey, describeRange } from "../../../domain/planning/Atom.ts"
+import { type Atom, type AtomKey, atomKey } from "../../../domain/planning/Atom.ts"
 import { type LedgerPlan, LedgerPlanner, type PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
@@ -23,6 +23,8 @@ import { AskedProofs } from "./AskedProofs.ts"
 import { PlannerOptions, settingsOf } from "./PlannerOptions.ts"
 import { hintsShownEvery, makePlanPace } from "./PlanPace.ts"
 import { makeSharingAlarms, type SharingAlarms } from "./SharingAlarms.ts"
+import { rangeText } from "../../../domain/BatchWords.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 /** Buffer size for each listener of new proofs. A slower listener misses the oldest ones and can read them from the store. */
 const keptAhead = 4_096
@@ -35,8 +37,6 @@ const afterQuarantine = { first: "15 seconds", longest: "2 minutes" } as const
 
 /** In milliseconds. Some deadlines come from L1's times, and the clock may be set while the planner sleeps. */
 const longestSleep = 60_000
-
-const steps = { block: "prove a block", merge: "merge proofs" } as const
 
 const witnessDiffers = ({ hash, number }: BlockRef): Condition => ({
   _tag: "LedgerUnavailable",
@@ -157,12 +157,13 @@ export class Planning {
 
   readonly #perform = Effect.fnUntraced(function*(this: Planning, { start, stop }: LedgerPlan, now: number) {
     const { asked } = this.parts
+    const unit = yield* ledgerUnit
     for (const { atom, why } of stop) {
-      yield* Effect.logDebug(`${describeRange(atom)} is cancelled: ${why}`)
+      yield* Effect.logDebug(`${rangeText(atom, unit)} is cancelled: ${why}`)
       yield* asked.drop(atom, why)
     }
     for (const { atom, reason, work } of start) {
-      const decision = describeDecision({ atom, reason, take: true })
+      const decision = describeDecision({ atom, reason, take: true }, unit)
       yield* Effect.logDebug(decision)
       if (work.kind === "block") yield* reached("planned", [work.block.hash], now, { decision })
       yield* asked.ask(atom, work, this.#prove(atom, work))
@@ -196,20 +197,22 @@ export class Planning {
 
   readonly #backOff = Effect.fnUntraced(function*(this: Planning, atom: Atom, failure: string) {
     yield* Effect.logWarning(failure)
-    yield* this.#report(atom, { _tag: "StepFailing", step: steps[atom.kind], failure })
+    const step = atom.kind === "block" ? `prove a ${(yield* ledgerUnit).one}` : "merge proofs"
+    yield* this.#report(atom, { _tag: "StepFailing", step, failure })
     yield* Effect.sleep(pauseAfter(afterFailure, ++this.#failuresInRow))
   })
 
   /** Waits until the proof exists or has been given up. After a failure, the next plan starts the work again. */
   readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork) {
     const { pace, planner, pool, system } = this.parts
+    const unit = yield* ledgerUnit
     yield* (work.kind === "block" ? pool.proveBlock({ block: work.block, system }) : pool.merge(work)).pipe(
       Effect.flatMap((proof) => {
         this.#failuresInRow = 0
         return Effect.andThen(this.keep(proof, true), this.#report(atom, undefined))
       }),
       // Nothing joins this fiber. If a defect ended it, its work would count as running for ever.
-      Effect.catchDefect((defect) => this.#backOff(atom, `proving ${describeRange(atom)} failed: ${describeError(defect)}`)),
+      Effect.catchDefect((defect) => this.#backOff(atom, `proving ${rangeText(atom, unit)} failed: ${describeError(defect)}`)),
       Effect.catchTags({
         ProvingFailed: ({ message }) => this.#backOff(atom, message),
         // The ledger is about to deliver the new block. If it never does, its witness and its header disagree.

@@ -13,6 +13,7 @@ import type { WitnessReader } from "../../witnesses/WitnessReader.ts"
 import type { JobRequests } from "./JobRequests.ts"
 import { BlockReplaced } from "./ProofFailure.ts"
 import type { ProofReview, ReviewParts } from "./ProofReview.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 type System = ProofSystem["Service"]
 
@@ -35,7 +36,7 @@ export class ProofRequests {
 
   readonly proveBlock = Effect.fnUntraced(function*(this: ProofRequests, block: BlockRef, id: ProofSystemId) {
     const { account, requests, store, systems } = this.#parts
-    const system = yield* this.#systemOf(id, `block ${block.number}`)
+    const system = yield* this.#systemOf(id, `${(yield* ledgerUnit).one} ${block.number}`)
     const made = yield* store.blockProof(block.hash, account, id)
     if (Option.isSome(made)) return made.value
     const job = ProofJobs.blockJobId(block, account, id)
@@ -52,9 +53,10 @@ export class ProofRequests {
     const system = systems[0]!
     const made = yield* store.ancestry(end.hash, checkpoint.hash)
     if (Option.isSome(made) && made.value.system === system.id) return made.value
+    const { one } = yield* ledgerUnit
     const headers = yield* Effect.mapError(
       findAny(ledger, (server) => headersUpTo(server, end.number, checkpoint), Option.isSome),
-      ({ message }) => new ProvingFailed({ subject: `the ancestry of block ${end.number}`, reason: message, retry: true })
+      ({ message }) => new ProvingFailed({ subject: `the ancestry of ${one} ${end.number}`, reason: message, retry: true })
     )
     const job = ProofJobs.ancestryJobId(end, checkpoint)
     const [first, ...rest] = Option.getOrElse(headers, (): ReadonlyArray<Header> => [])
@@ -70,7 +72,7 @@ export class ProofRequests {
 
   readonly merge = Effect.fnUntraced(function*(this: ProofRequests, parts: ProofJobs.Neighbours) {
     let [merged, ...rest] = parts
-    const subject = `the merge of blocks ${merged.statement.from.number + 1} to ${parts.at(-1)!.statement.to.number}`
+    const subject = `the merge of ${(yield* ledgerUnit).many} ${merged.statement.from.number + 1} to ${parts.at(-1)!.statement.to.number}`
     const system = yield* this.#systemOf(merged.system, subject)
     const refused = (reason: string) => new ProvingFailed({ subject, reason, retry: false })
     if (rest.some((part) => part.system !== system.id)) return yield* refused("the proofs are of several proof systems")
@@ -90,7 +92,7 @@ export class ProofRequests {
   readonly proveForL1 = Effect.fnUntraced(function*(this: ProofRequests, proof: Proof, ancestry?: AncestryProof) {
     const { account, requests, review } = this.#parts
     const submission = { submitter: account, proof, ancestry }
-    const subject = `the update to block ${proof.statement.to.number}`
+    const subject = `the update to ${(yield* ledgerUnit).one} ${proof.statement.to.number}`
     const system = yield* this.#systemOf(proof.system, subject)
     const doubt = () => review.doubt(system, [proof], ancestry)
     yield* Effect.andThen(system.verify(proof), ancestry === undefined ? Effect.void : system.verifyAncestry(ancestry)).pipe(

@@ -24,6 +24,8 @@ import { dismissJobs } from "../../jobs/BlockJobs.ts"
 import type { Jobs } from "../../jobs/Jobs.ts"
 import { blockJobId, proofSystemOf } from "../../jobs/ProofJobs.ts"
 import type { Store } from "../../store/Store.ts"
+import { rangeText } from "../../../domain/BatchWords.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 type System = ProofSystem["Service"]
 
@@ -120,7 +122,7 @@ export class ProofReview {
   readonly #dropIfInvalid = Effect.fnUntraced(function*(this: ProofReview, system: System, proof: Proof) {
     const { account, jobs, store } = this.#parts
     const { from, leaves, to } = proof.statement
-    const blocks = leaves.length === 1 ? `block ${to.number}` : `blocks ${from.number + 1} to ${to.number}`
+    const blocks = rangeText({ from: from.number, to: to.number }, yield* ledgerUnit)
     const objection = yield* objectionTo(`a proof of ${blocks}`, system.verify(proof))
     if (objection === undefined) return false
     const ownJob = leaves.length === 1 && leaves[0].prover === account ? blockJobId(to, account, system.id) : undefined

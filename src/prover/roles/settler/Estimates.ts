@@ -22,6 +22,8 @@ import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { ProverPool } from "../pool/ProverPool.ts"
 import { type Draft, valuation } from "./Assembly.ts"
+import type { Unit } from "../../../domain/BatchWords.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 /** An update that L1 has estimated. */
 interface Measured extends Pick<Update, "mergers"> {
@@ -38,7 +40,7 @@ const lacksOfGas: ReadonlyArray<string> = [outOfGas, revertedWithoutReason]
 /** With so many proofs from one tip, the settler sends one of them if it can. The price may not stay low for another. */
 const mostProofs = 2
 
-export const subjectOf = ({ end }: UpdatePlan): string => `the update to block ${end.number}`
+export const subjectOf = ({ end }: UpdatePlan, unit: Unit): string => `the update to ${unit.one} ${end.number}`
 
 export class Estimates {
   readonly #policy: SettlingPolicy
@@ -110,7 +112,7 @@ export class Estimates {
     const smaller = halve(plan, yield* uptime, this.#policy.maxHeaders)
     if (smaller === undefined) return false
     this.#sizeLimit = smaller
-    yield* Effect.logInfo(`${subjectOf(plan)} is made smaller: ${because}`)
+    yield* Effect.logInfo(`${subjectOf(plan, yield* ledgerUnit)} is made smaller: ${because}`)
     return true
   })
 
@@ -131,7 +133,7 @@ export class Estimates {
       // After an upgrade to other keys, the prover is not at fault, and `ProofsNotTaken` says so.
       const l1 = yield* L1
       const isTaken = yield* l1.takesProofs(systemIdOf(l1, system), (yield* ProofSystem).verifyingKeys)
-      const refused = { _tag: "ProofRefused", system, subject: subjectOf(plan) } as const
+      const refused = { _tag: "ProofRefused", system, subject: subjectOf(plan, yield* ledgerUnit) } as const
       yield* alarms.observe("settler's proof", isTaken ? refused : undefined)
       yield* (yield* ProverPool).refused(parts)
     }

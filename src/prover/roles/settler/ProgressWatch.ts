@@ -22,6 +22,7 @@ import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { holdsUpTip } from "../../jobs/BlockJobs.ts"
 import { type Job, Jobs, type JobsView } from "../../jobs/Jobs.ts"
 import { runningProofs } from "../pool/ProverPool.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 /** The most quarantined jobs to look at, the newest first. */
 const mostQuarantined = 1_000
@@ -127,6 +128,7 @@ export class ProgressWatch {
     elapsed: number
   ) {
     const awaited = awaitedBy({
+      unit: yield* ledgerUnit,
       tip,
       now: yield* Clock.currentTimeMillis,
       activity: this.#activity,

@@ -28,6 +28,7 @@ import { makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { PlannerOptions, TreePlanner } from "../planner/TreePlanner.ts"
 import { ProverPool } from "../pool/ProverPool.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 /** L1 has settled these blocks, so the ledger has them at once, unless it lags behind. */
 const ledgerTimeout = Duration.seconds(10)
@@ -161,7 +162,7 @@ export class RedundancyTurns {
       worth: Redundant.worthBeforeProving(transition, most, yield* provingCost),
       gas: expectedRedundantGas(system.id, transition.leaves.length, this.#lastWeighed.get(system.id))
     }
-    const subject = Redundant.redundantSubject(blocks)
+    const subject = Redundant.redundantSubject(blocks, yield* ledgerUnit)
     if (turn.weighed !== undefined) yield* expectFreeOutbox(subject)
     yield* (yield* Outbox).weigh({ kind: "redundant", subject, ...expected })
 
@@ -199,7 +200,8 @@ export class RedundancyTurns {
     turn.weighed = { gas, worth }
     this.#lastWeighed.set(system.id, { blocks: provers.length, gas })
 
-    const [subject, credit] = [Redundant.redundantSubject(blocks), { account: holder, kind: "redundancy" } as const]
+    const subject = Redundant.redundantSubject(blocks, yield* ledgerUnit)
+    const credit = { account: holder, kind: "redundancy" } as const
     const expected = transition.shares
       .map((amount, i) => ({ ...credit, block: BlockNumber.make(blocks.first + i), amount }))
       .filter((_, i) => shares[i] !== 0n)

@@ -47,6 +47,7 @@ import { Estimates, subjectOf } from "./Estimates.ts"
 import type { FactReader } from "./FactReader.ts"
 import type { Show } from "./Settler.ts"
 import { makeUpdateTrace } from "./UpdateTrace.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 type Outcome = Exit.Exit<Draft, Failure>
 
@@ -226,7 +227,8 @@ export class SettlerLoop {
     const { update } = draft
     const credits = (yield* valuation(this.#policy, step))(plan, update.mergers)
     const call = { kind: "update", update } as const
-    const names = { key: `${startOf(plan)}..${plan.end.hash}`, subject: subjectOf(plan), block: plan.end.number }
+    const subject = subjectOf(plan, yield* ledgerUnit)
+    const names = { key: `${startOf(plan)}..${plan.end.hash}`, subject, block: plan.end.number }
     const intent = { ...price.weight, ...names, call, expiresAt: null, expected: expectedOf(update, credits) }
     yield* Effect.tapErrorTag((yield* Outbox).offer(intent), "OutboxBusy", (busy) => {
       if (busy.hold._tag === "AnotherFirst") this.#state = state
@@ -247,7 +249,7 @@ export class SettlerLoop {
   readonly #mayGo = Effect.fnUntraced(function*(this: SettlerLoop, choice: UpdateChoice, decision: SettlingDecision) {
     const { bid, plan, weight } = choice
     if (Result.isFailure(bid)) {
-      const held = (yield* Outbox).weigh({ ...weight, subject: subjectOf(plan) })
+      const held = (yield* Outbox).weigh({ ...weight, subject: subjectOf(plan, yield* ledgerUnit) })
       yield* Effect.tapErrorTag(held, "OutboxBusy", (busy) => this.#noteHold(busy, plan, decision))
     }
     const { ready } = this.#memory

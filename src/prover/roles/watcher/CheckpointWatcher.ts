@@ -16,6 +16,7 @@ import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
 /** A state update that proved the blocks after `from` up to `to`. */
 export const SettledRange = Schema.Struct({
@@ -115,14 +116,15 @@ const tellNews = Effect.fnUntraced(function*([before, { beyond, counts, updates 
   const known = Option.match(before, { onNone: () => counts, onSome: (past) => past.counts })
   // L1 may also take some back.
   const [registered, settled] = [Math.max(counts.checkpoints - known.checkpoints, 0), Math.max(counts.updates - known.updates, 0)]
-  for (const { checkpoint } of Array.takeRight(beyond, registered)) {
-    yield* logEvent("CheckpointRegistered", "checkpoint is on L1", { block: checkpoint.number })
+  const unit = yield* ledgerUnit
+  for (const { checkpoint: { number } } of Array.takeRight(beyond, registered)) {
+    yield* logEvent("CheckpointRegistered", "checkpoint is on L1", { block: number, [unit.one]: number })
   }
   for (const { checkpoint, registeredAt } of Option.isNone(before) ? beyond : Array.takeRight(beyond, registered)) {
     yield* reached("registered", [checkpoint.blockHash], 1_000 * Number(registeredAt))
   }
   for (const { event: { at, from, submitter, to } } of Array.takeRight(updates, settled)) {
-    yield* logEvent("BlocksSettled", "blocks are settled", { from: from.number + 1, to: to.number, submitter, transaction: at.transaction })
+    yield* logEvent("BlocksSettled", `${unit.many} are settled`, { from: from.number + 1, to: to.number, submitter, transaction: at.transaction })
   }
 })
 

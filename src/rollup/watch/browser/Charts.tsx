@@ -5,8 +5,9 @@ import type { VNode } from "preact"
 import { spanText } from "../../../domain/SpanText.ts"
 import { count, sentence } from "../../../platform/monitor/browser/Format.ts"
 import { Panel } from "../../../platform/monitor/browser/Parts.tsx"
-import { inWordsOf, wayOf, windowText } from "../Figures.ts"
+import { unitIn, wayOf, windowText } from "../Figures.ts"
 import type { Summary, WaitHistory } from "../Status.ts"
+import { countText } from "../../../domain/BatchWords.ts"
 
 export const Way = (summary: Summary): VNode => (
   <ol class="way" aria-label="The last block at each step of the way to L1">
@@ -90,10 +91,10 @@ export const Backlog = (summary: Summary): VNode | null => {
   const { backlog, l1: { time }, window } = summary
   if (window === null) return null
   const most = Math.max(...backlog)
-  const text = `At most ${inWordsOf(summary, count(most, "block"))} in ${windowText(summary)}`
+  const text = `At most ${countText(most, unitIn(summary))} in ${windowText(summary)}`
   const bars = backlog.map((blocks, i) => `M${i} 1v${-blocks / (most || 1)}h.75V1z`)
   return (
-    <Panel title={inWordsOf(summary, "Waiting blocks")}>
+    <Panel title={`Waiting ${unitIn(summary).many}`}>
       <p class="note">{text}</p>
       <svg class="backlog" viewBox={`0 0 ${backlog.length} 1`} preserveAspectRatio="none" role="img" aria-label={text}>
         <path d={bars.join("")} />

@@ -2,7 +2,7 @@
  * Follows the node: one event stream, and the state that it adds up to.
  */
 import { computed, signal } from "@preact/signals"
-import { wordsFor } from "../../../../domain/BatchWords.ts"
+import { unitFor } from "../../../../domain/BatchWords.ts"
 import { afterChange } from "../../afterChange.ts"
 import type { NodeState, StateChange } from "../../NodeState.ts"
 import { sceneOf } from "./Scene.ts"
@@ -30,10 +30,8 @@ export const peers = section("peers")
 const forest = section("forest")
 export const scene = computed(() => forest.value && sceneOf(forest.value))
 
-const settledHeight = computed(() => chain.value?.settledHeight)
-
-/** Says "batch" for "block" if the rollup has a source. */
-export const words = (text: string): string => wordsFor(settledHeight.value)(text)
+/** Batches if the rollup has a source, and else blocks. */
+export const unit = computed(() => unitFor(chain.value?.settledHeight))
 
 const events: ReadonlyArray<Change["event"]> = ["state", "node", "chain", "work", "settling", "price", "earnings", "peers", "forest"]
 

@@ -3,7 +3,7 @@
  */
 import { computed, signal, useSignalEffect } from "@preact/signals"
 import { useEffect, useRef } from "preact/hooks"
-import { chain, node, scene, work, words } from "./Connection.ts"
+import { chain, node, scene, unit, work } from "./Connection.ts"
 import { Legend } from "./Legend.tsx"
 import { Painter } from "./Painter.ts"
 import { type Tree, treesOver } from "./Scene.ts"
@@ -106,7 +106,7 @@ export const ForestFigure = () => {
         style={{ height: `${heightFor(seen.widest)}px` }}
         tabIndex={0}
         role="slider"
-        aria-label={words("Proof forest, by block")}
+        aria-label={`Proof forest, by ${unit.value.one}`}
         aria-valuemin={oldest}
         aria-valuemax={newest}
         aria-valuenow={block}

@@ -5,7 +5,7 @@ import { computed } from "@preact/signals"
 import { heightText } from "../../../../domain/BatchWords.ts"
 import type { Verdict } from "../../../../platform/monitor/Health.ts"
 import { lacksL1, lacksLedger, verdictOf } from "../../Verdict.ts"
-import { chain, goneSince, node, type State, words } from "./Connection.ts"
+import { chain, goneSince, node, type State, unit } from "./Connection.ts"
 import { clockTime } from "../../../../platform/monitor/browser/Format.ts"
 import { AlarmList, Headline } from "../../../../platform/monitor/browser/Parts.tsx"
 
@@ -18,24 +18,25 @@ export const verdict = computed((): Verdict => {
 
 /** How far the rollup has come. It claims only what the node can know. */
 const progressOf = (now: State["node"], { head, provenTo, settledHeight, tip }: NonNullable<State["chain"]>): string => {
+  const { Many, One, one } = unit.value
   const seen = head.number > tip.number || (head.number === tip.number && tip.number > 0)
   const newest = lacksLedger(now)
-    ? `The node cannot read the ledger${seen ? `: the last block that it saw is ${head.number}` : ""}.`
+    ? `The node cannot read the ledger${seen ? `: the last ${one} that it saw is ${head.number}` : ""}.`
     : seen
-    ? `Block ${head.number} is the newest.`
-    : "The node has seen no new block yet."
-  const settled = tip.number === 0 ? "Nothing is settled on L1 yet." : `L1 has settled up to block ${tip.number}${heightText(settledHeight)}.`
+    ? `${One} ${head.number} is the newest.`
+    : `The node has seen no new ${one} yet.`
+  const settled = tip.number === 0 ? "Nothing is settled on L1 yet." : `L1 has settled up to ${one} ${tip.number}${heightText(settledHeight)}.`
   return [
     newest,
-    ...provenTo.number > tip.number ? [`Blocks up to ${provenTo.number} are proven.`] : [],
-    lacksL1(now) ? `The node cannot read L1: when it last could, the last settled block was ${tip.number}.` : settled
+    ...provenTo.number > tip.number ? [`${Many} up to ${provenTo.number} are proven.`] : [],
+    lacksL1(now) ? `The node cannot read L1: when it last could, the last settled ${one} was ${tip.number}.` : settled
   ].join(" ")
 }
 
 export const Health = () => (
   <>
     <Headline {...verdict.value} />
-    {node.value && chain.value && <p class="summary">{words(progressOf(node.value, chain.value))}</p>}
+    {node.value && chain.value && <p class="summary">{progressOf(node.value, chain.value)}</p>}
     <AlarmList alarms={node.value?.alarms ?? []} blocking="Blocks the node" />
   </>
 )

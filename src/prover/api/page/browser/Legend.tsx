@@ -1,7 +1,7 @@
 /**
  * What the marks of the forest mean.
  */
-import { words } from "./Connection.ts"
+import { unit } from "./Connection.ts"
 
 const marks = [
   ["waits for a proof", <rect x="2" y="7" width="16" height="7" />],
@@ -33,8 +33,8 @@ const marks = [
 export const Legend = () => (
   <ul class="legend">
     <li>
-      A tree is a proof. Its crown shows the prover, and is larger for more prover gas. The arrow keys lead from{" "}
-      {words("block to block")}, and up to merged proofs.
+      A tree is a proof. Its crown shows the prover, and is larger for more prover gas. The arrow keys lead from {unit.value.one} to{" "}
+      {unit.value.one}, and up to merged proofs.
     </li>
     {marks.map(([meaning, mark]) => (
       <li key={meaning}>

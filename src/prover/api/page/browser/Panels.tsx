@@ -5,7 +5,7 @@ import { shortAmount } from "../../../../domain/AmountText.ts"
 import { asFarAsKnown, auditText, knowsPhase, lacksL1 } from "../../Verdict.ts"
 import { useRemaining } from "./Clock.ts"
 import { Ether } from "./Ether.tsx"
-import { chain, earnings, node, peers, price, scene, settling, type State, work, words } from "./Connection.ts"
+import { chain, earnings, node, peers, price, scene, settling, type State, unit, work } from "./Connection.ts"
 import { clockTime, count, countdown, sentence, short } from "../../../../platform/monitor/browser/Format.ts"
 import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { Panel } from "../../../../platform/monitor/browser/Parts.tsx"
@@ -14,6 +14,7 @@ import { shares } from "./Scene.ts"
 import { Prover } from "./Species.tsx"
 import { countWorkers } from "../../Workers.ts"
 import { withDevnetNames } from "../../../../domain/DevnetNames.ts"
+import { countText, kindText } from "../../../../domain/BatchWords.ts"
 
 const Waiting = () => <p class="note">Not known yet.</p>
 
@@ -189,8 +190,8 @@ export const PricePanel = () => {
 
 const Running = ({ block, fraction, host, kind, stage }: NonNullable<State["work"]>["running"][number]) => (
   <li>
-    <span>{sentence(words(kind))} {block}</span>
-    <progress value={fraction} aria-label={`${words(kind)} ${block}`} />
+    <span>{sentence(kindText(kind, unit.value))} {block}</span>
+    <progress value={fraction} aria-label={`${kindText(kind, unit.value)} ${block}`} />
     <span class="note">{stage}, {host}</span>
   </li>
 )
@@ -287,7 +288,7 @@ export const PeersPanel = () => {
       <ul class="provers">
         {now.registered.map((address) => (
           <li key={address}>
-            <Prover address={address} /> <span class="note">{proven && words(count(proven.get(address) ?? 0, "block"))}</span>
+            <Prover address={address} /> <span class="note">{proven && countText(proven.get(address) ?? 0, unit.value)}</span>
           </li>
         ))}
       </ul>

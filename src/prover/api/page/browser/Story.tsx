@@ -2,22 +2,26 @@
  * The story of a block in words: who proved it, when, what it paid, and in which update.
  */
 import { ether } from "../../../../domain/AmountText.ts"
-import { type State, words } from "./Connection.ts"
-import { blockRange, clockTime, whole } from "../../../../platform/monitor/browser/Format.ts"
+import { type State, unit } from "./Connection.ts"
+import { clockTime, whole } from "../../../../platform/monitor/browser/Format.ts"
 import { Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { type Block, blockOf, type Scene, type Tree, treesOver, updateOf } from "./Scene.ts"
 import { nameOf, Prover } from "./Species.tsx"
+import { rangeText } from "../../../../domain/BatchWords.ts"
 
 type Chain = NonNullable<State["chain"]>
 
-const stateOf = ({ provenTo, tip }: Chain, trees: ReadonlyArray<Tree>, block: number): string =>
-  block <= tip.number ? "settled on L1" : block <= provenTo.number ? "proven" : trees.length > 0 ? "proven, but a block before it is not" : "waits for a proof"
+const stateOf = ({ provenTo, tip }: Chain, trees: ReadonlyArray<Tree>, block: number): string => {
+  if (block <= tip.number) return "settled on L1"
+  if (block <= provenTo.number) return "proven"
+  return trees.length > 0 ? `proven, but a ${unit.value.one} before it is not` : "waits for a proof"
+}
 
 /** The story of a block in one sentence, for people who do not see the picture. */
 export const describeBlock = (scene: Scene, chain: Chain, block: number): string => {
   const trees = treesOver(scene, block)
   const provers = trees[0]?.proofs[0]?.provers.map(nameOf).join(", ")
-  return words(`block ${block}: ${stateOf(chain, trees, block)}${provers === undefined ? "" : `, by ${provers}`}`)
+  return `${unit.value.one} ${block}: ${stateOf(chain, trees, block)}${provers === undefined ? "" : `, by ${provers}`}`
 }
 
 /** Provers with the number of their blocks, in the order of their first one. */
@@ -35,7 +39,7 @@ const UpdateStory = ({ update: { at, l1Block, provers, submitter, transaction } 
     </dd>
     <dt>L1 paid</dt>
     <dd>
-      {provers.length === 0 ? words("nothing, because the blocks had no fees") : <Provers provers={provers} />}
+      {provers.length === 0 ? `nothing, because the ${unit.value.many} had no fees` : <Provers provers={provers} />}
     </dd>
   </>
 )
@@ -59,7 +63,7 @@ const Proofs = ({ trees: [lowest, ...wider] }: { readonly trees: ReadonlyArray<T
     <dt>Proven by</dt>
     <dd>
       {lowest!.proofs.map(({ id, provers }) => <Provers key={id} provers={provers} />)}
-      {wider.length > 0 && `merged into proofs of ${wider.map(({ from, to }) => to - from).join(", ")} ${words("blocks")}`}
+      {wider.length > 0 && `merged into proofs of ${wider.map(({ from, to }) => to - from).join(", ")} ${unit.value.many}`}
     </dd>
   </>
 )
@@ -70,7 +74,7 @@ export const Story = ({ block: number, chain, scene, tree }: StoryProps) => {
   if (number === undefined) {
     return (
       <section class="story" aria-label="Newest update">
-        <h2>{update === undefined ? "No recent update" : `Newest update: ${words(blockRange(update))}`}</h2>
+        <h2>{update === undefined ? "No recent update" : `Newest update: ${rangeText(update, unit.value)}`}</h2>
         {update && (
           <dl>
             <UpdateStory update={update} />
@@ -83,8 +87,8 @@ export const Story = ({ block: number, chain, scene, tree }: StoryProps) => {
   const trees = tree === undefined ? treesOver(scene, number) : [tree]
   const isBlock = tree === undefined || tree.to === tree.from + 1
   return (
-    <section class="story" aria-label={words("Picked block")}>
-      <h2>{words(isBlock ? `Block ${number}` : `Proof of ${blockRange(tree)}`)}: {words(stateOf(chain, trees, number))}</h2>
+    <section class="story" aria-label={`Picked ${unit.value.one}`}>
+      <h2>{isBlock ? `${unit.value.One} ${number}` : `Proof of ${rangeText(tree, unit.value)}`}: {stateOf(chain, trees, number)}</h2>
       <dl>
         {isBlock && block !== undefined && <Facts block={block} />}
         {trees.length > 0 && <Proofs trees={trees} />}
