@@ -42,6 +42,7 @@ export const approve = Command.make(
   Effect.fn(function*({ file, join, keyFile, keys, l1, yes }): FileStep<void> {
     const { decision, ...terms } = yield* readProposal(file)
     if (isRoleChange(decision)) return yield* refuse("only a governor hands its role on, and no validator approves that")
+    if (decision.kind === "revert") return yield* refuse("only a governor reverts early, and no validator approves that")
     const proposal = { ...terms, decision }
     const pair = yield* readValidatorKey(keyFile)
     const rollup = yield* openJoin(join, l1)

@@ -142,7 +142,7 @@ const running: Nouns = {
     }
   },
   propose: {
-    description: "Propose a decision: hand-over, switch-off, upgrade, wind-down, governor",
+    description: "Propose a decision: hand-over, switch-off, revert, upgrade, wind-down, governor",
     load: async () => (await import("./propose.ts")).propose
   },
   review: {

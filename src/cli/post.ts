@@ -5,10 +5,12 @@ import { Effect, Option, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { postRollup } from "../rollup/posting/PostRollup.ts"
 import { headOf } from "../chains/l1/view/Head.ts"
+import { Address } from "../domain/Hash.ts"
 import { hostNamesFlag, serverFlags } from "./serverFlags.ts"
 import { withServerLog } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
 import * as Shared from "./sharedFlags.ts"
+import { typedFlag } from "./typedFlag.ts"
 
 export const post = Command.make(
   "post",
@@ -22,6 +24,10 @@ export const post = Command.make(
       Flag.withDescription("Keep the day's costs in this folder (default: that of rollup.json)"),
       Flag.optional,
       Flag.map(Option.getOrUndefined)
+    ),
+    install: typedFlag("install", Address).pipe(
+      Flag.withDescription("Install this successor when its delay has passed"),
+      Flag.withDefault(undefined)
     ),
     ...serverFlags(0),
     hostNames: hostNamesFlag

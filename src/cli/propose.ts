@@ -7,6 +7,7 @@ import { PositiveDuration } from "../domain/FiniteDuration.ts"
 import { Address, zeroAddress } from "../domain/Hash.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { writeJson } from "../platform/config/ConfigurationFile.ts"
+import { draftRevert } from "../rollup/decisions/EarlyRevert.ts"
 import { executorOf } from "../rollup/decisions/GovernorReview.ts"
 import { type AnyDecision, encodeProposal, refuse } from "../rollup/decisions/Proposal.ts"
 import { draftHandOver, draftRoleChange, draftSuccessor, draftSwitchOff, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
@@ -103,6 +104,18 @@ const switchOff = Command.make(
   }])
 )
 
+const revert = Command.make(
+  "revert",
+  { ...rollupFlags, ...output, fromBatch: blockFlag("from-batch", "First batch that is useless; warns if earlier ones can still settle") },
+  (flags) => write(flags, openRollup(flags), (files, registry) => draftRevert(files, registry, flags.fromBatch))
+).pipe(
+  Command.withDescription("Propose that the governor reverts the unsettled checkpoints without waiting for a day"),
+  Command.withExamples([{
+    command: "lignum propose revert --from-batch 120 --config rollup.json --out proposal.json",
+    description: "Needs no key; settled batches stay, and any update cancels the revert"
+  }])
+)
+
 const upgrade = Command.make(
   "upgrade",
   {
@@ -183,5 +196,5 @@ const governor = Command.make(
 )
 
 export const propose = Command.make("propose").pipe(
-  Command.withSubcommands([handOver, switchOff, upgrade, windDown, governor])
+  Command.withSubcommands([handOver, switchOff, revert, upgrade, windDown, governor])
 )

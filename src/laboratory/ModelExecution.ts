@@ -76,6 +76,8 @@ const eventFor = (
       return { ...by, _tag: call.petition ? "Petition" : "Flag" }
     case "checkpoint":
       return { ...by, _tag: "RegisterCheckpoint", checkpoint: call.checkpoint, certificate: call.certificate, signatureHolds: signatureHolds(call) }
+    case "install":
+      return { ...by, _tag: "InstallSuccessor" }
     case "join":
       return { ...by, _tag: "RegisterProver", value: state.parameters.bond }
     case "leave":

@@ -45,6 +45,8 @@ export const ModelCall = Schema.Union([
   Schema.Struct({ kind: Schema.Literal("flag"), petition: Schema.optionalKey(Schema.Boolean) }),
   /** A checkpoint with its certificate (CP-1, CP-2). */
   Schema.Struct({ kind: Schema.Literal("checkpoint"), checkpoint: Checkpoint, certificate: QuorumCertificate }),
+  /** Installs the named successor (ST-10). */
+  Schema.Struct({ kind: Schema.Literal("install") }),
   /** Joins the order of turns, for the bond (ST-6). */
   Schema.Struct({ kind: Schema.Literal("join") }),
   Schema.Struct({ kind: Schema.Literal("leave") }),
@@ -109,6 +111,7 @@ export const modelGas = (call: ModelCall, isLate = false): bigint => {
     case "flag":
       return flagGas
     case "revert":
+    case "install":
       return 120_000n
     case "join":
     case "leave":

@@ -6,12 +6,13 @@ import { Effect, Option, Result } from "effect"
 import { decodeFunctionData } from "viem"
 import { L1StepFailed } from "../../src/chains/l1/account/AccountSteps.ts"
 import type { L1Account, Transaction } from "../../src/chains/l1/account/L1Account.ts"
-import { checkpointRegistryAbi, rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
 import type { L1 } from "../../src/chains/l1/L1.ts"
 import { sumOf } from "../../src/domain/Amount.ts"
 import { Checkpoint, QuorumCertificate } from "../../src/domain/Checkpoint.ts"
 import { hasFund, rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { observe } from "../../src/domain/contracts/Settlement.ts"
+import { isRevertEarly } from "../../src/domain/contracts/Turns.ts"
 import { type ModelBlock, type ModelChain, nonceIn } from "../../src/laboratory/ModelChain.ts"
 import { errorOf } from "../../src/laboratory/ModelExecution.ts"
 import { hashOf, type ModelCall, ModelTransaction, rawOf } from "../../src/laboratory/ModelTransaction.ts"
@@ -19,16 +20,19 @@ import type { PostingGetters } from "../../src/rollup/posting/PostingGetters.ts"
 
 type Chain = ModelChain["Service"]
 
-const called = ["register", "fund", "fundSettlement"]
-const abi = [...checkpointRegistryAbi, ...rewardVaultAbi].filter((item) => "name" in item && called.includes(item.name))
+const called = ["register", "fund", "fundSettlement", "installSuccessor", "revertUnproven"]
+const abi = [...checkpointRegistryAbi, ...rewardVaultAbi, ...stateUpdateAbi].filter((item) => "name" in item && called.includes(item.name))
+
+const checkpointOf = ({ number, parentId, ...rest }) => new Checkpoint({ ...rest, parent: parentId, number: Number(number) } as never)
 
 const callOf = ({ data, value }: Transaction): ModelCall => {
   if (data === "0x") return { kind: "nothing" }
   const { args, functionName } = decodeFunctionData({ abi, data })
+  if (functionName === "installSuccessor") return { kind: "install" }
+  if (functionName === "revertUnproven") return { kind: "revert", fallback: checkpointOf(args[0]), oldest: checkpointOf(args[1]) }
   if (functionName !== "register") return { kind: functionName, amount: value } as ModelCall
-  const [{ number, parentId, ...rest }, signers, signature] = args
-  const checkpoint = new Checkpoint({ ...rest, parent: parentId, number: Number(number) } as never)
-  return { kind: "checkpoint", checkpoint, certificate: new QuorumCertificate({ signature, signers }) }
+  const [encoded, signers, signature] = args
+  return { kind: "checkpoint", checkpoint: checkpointOf(encoded), certificate: new QuorumCertificate({ signature, signers }) }
 }
 
 const failed = ({ reason }: { readonly reason: string }) => new L1StepFailed({ step: "asking the model", reason })
@@ -84,6 +88,12 @@ export const modelGetters = (chain: Chain): PostingGetters["Service"] => ({
       const { epoch } = validatorsIn(blocks.slice(0, number + 1))
       const disowned = owed === 0n ? 0n : disownedIn(blocks.slice(0, number + 1))
       return { head: state.registry.headId, epoch, fund, disowned, paid: unallocated + claimed.fees - owed }
+    }),
+  officeAt: (number) =>
+    Effect.map(blockAt(chain, number), ({ state, timestamp }) => {
+      const { proofDeadline, turnLength } = state.parameters
+      const seen = { ...observe(state, timestamp, []), proofDeadline: BigInt(proofDeadline), turnLength: BigInt(turnLength) }
+      return { stateUpdate: seen.stateUpdate, isRevertEarly: isRevertEarly(seen), namesWindDown: false }
     }),
   validators: Effect.map(chain.blocks, validatorsIn),
   numberOf: (id) => Effect.map(chain.head, ({ state }) => state.registry.records.get(id)?.number ?? 0),

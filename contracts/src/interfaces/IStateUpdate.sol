@@ -165,6 +165,8 @@ interface IStateUpdate {
     error CP4_NothingUnproven();
     /// @notice No revert is announced, or an update came since. Announce it first.
     error CP4_NotAnnounced();
+    /// @notice An update or a revert came after the decision was proposed. Propose it again if it is still needed.
+    error CP7_DecisionOutdated();
     /// @notice No such transition waits for a redundant proof. The data are wrong, or a proof was already submitted.
     error RW4_TransitionUnknown(bytes32 toHash);
     /// @notice Only the turn-holder may submit the redundant proof.
@@ -270,6 +272,13 @@ interface IStateUpdate {
     /// `proofDeadline` (CP-4, ST-4). Anyone may call it. The next update cancels the announcement.
     function announceRevert() external;
 
+    /// @notice Like `announceRevert`, but without waiting for `proofDeadline` (CP-7). Only the registry's governor may
+    /// call it.
+    /// @param tipNumber Number of the proven tip.
+    /// @param generation The registry's number of reverts so far.
+    /// @param validUntil L1 time in seconds after which the decision is void.
+    function announceEarlyRevert(uint64 tipNumber, uint32 generation, uint64 validUntil) external;
+
     /// @notice Reverts all unproven checkpoints if this was announced more than one turn ago, and no update came since
     /// (CP-4). Anyone may call it. Like an update, it punishes the holders of missed turns (ST-6).
     /// @param fallbackTo The newest checkpoint that is not beyond the tip. It becomes the head.
@@ -363,7 +372,7 @@ interface IStateUpdate {
     /// @notice The revision of the rules. The first state update of lignum does not have this function.
     /// @return 2: `boundary` demands a checkpoint (ST-9), and no merge is paid twice (RW-3). 3: also has
     /// `submitOrRevert`, led runs (ST-12), `refundGasOf` and `resumeAt`. 4: keeps its predecessor's open blocks and
-    /// senders (ST-10).
+    /// senders (ST-10). 5: has `announceEarlyRevert`.
     function revision() external view returns (uint8);
 
     /// @notice Whether a bridge may open a block (ST-9), and whether an update may start there (ST-1). A

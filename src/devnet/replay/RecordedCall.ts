@@ -94,6 +94,10 @@ const toStateUpdate: CallDecoder = ({ at, baseFee, data, sender }) => {
     }
     case "announceRevert":
       return { _tag: "AnnounceRevert", sender, at }
+    case "announceEarlyRevert": {
+      const [tipNumber, generation, validUntil] = call.args
+      return { _tag: "AnnounceEarlyRevert", sender, at, tipNumber: Number(tipNumber), generation, validUntil }
+    }
     case "revertUnproven":
       return { _tag: "RevertUnproven", sender, at, fallback: checkpointOf(call.args[0]), oldest: checkpointOf(call.args[1]) }
     default:

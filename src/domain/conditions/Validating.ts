@@ -24,7 +24,8 @@ const restartCure = (batch: number | string = "BATCH", height: number | string =
 const forkCure = (batch?: number): string =>
   "Compare the node's blocks, join.json and terms.json with those of another validator. " +
   "If only this node differs, bring it back to the chain, and keep the validator's data. " +
-  "If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. " +
+  "If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor " +
+  "can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. " +
   "If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. " +
   `If L1 has settled a batch that the validators cannot continue, ${restartCure(batch)}`
 
@@ -100,6 +101,13 @@ export const validatingConditions = {
     message: ({ next, reason }) => withNext(`the chain's node is forked: ${reason}`, next),
     cure: ({ next }) => forkCure(next),
     usualCure: forkCure()
+  }),
+  RevertNotFinal: kind({
+    severity: "warning",
+    meaning: "L1 has reverted a batch that changed terms cut differently. The validator signs nothing until that is final.",
+    facts: { batch: Schema.Int },
+    message: ({ batch }) => `this validator cuts the batches from ${batch} on anew as soon as L1 has finalized its revert`,
+    cure: () => "Wait: Ethereum finalizes a block in about 13 minutes. If it takes much longer, check the L1 provider."
   }),
   SourceRestarted: kind({
     severity: "blocking",

@@ -49,6 +49,15 @@ export const watchingConditions = {
     },
     cure: () => "Check that the ledger answers and that the price covers the provers' cost. Ask them what `lignum status` says."
   }),
+  EarlyRevert: kind({
+    severity: "warning",
+    meaning: "The governor has announced the revert of all unsettled checkpoints, without waiting for `proofDeadline`.",
+    facts: { tip: Schema.Int, left: Schema.Finite },
+    message: ({ left, tip }, { one }) =>
+      `the governor has announced a revert: \`lignum post\` reverts the checkpoints after ${one} ${tip} ${when(left)}, ` +
+      "unless an update comes first",
+    cure: () => "If that is planned, keep `lignum post` running. If not, ask the governor's owners, and get a prover to settle."
+  }),
   RevertNear: kind({
     severity: "blocking",
     meaning: "Half of the time from the first turn to `proofDeadline` has passed without an update, or a revert is announced.",
@@ -56,7 +65,9 @@ export const watchingConditions = {
     message: ({ isAnnounced, left, tip }, { one }) =>
       (isAnnounced ? "a revert is announced: " : "") +
       `anyone can revert the checkpoints after ${one} ${tip} ${when(left)}, unless an update comes first`,
-    cure: () => "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock."
+    cure: () =>
+      "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock. " +
+      "If the provers fail at the next batch, follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
   }),
   VerifiersOff: kind({
     severity: "blocking",

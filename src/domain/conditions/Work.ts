@@ -25,7 +25,9 @@ export const workConditions = {
     cure: ({ job }) =>
       "Fix what the failure names: the prover, or the ledger that served the witness. " +
       "The node tries again every few minutes. " +
-      `To try at once, run ${shellCommand("lignum", "jobs", "retry", job)}.`
+      `To try at once, run ${shellCommand("lignum", "jobs", "retry", job)}. ` +
+      "If other provers fail at the same block, for example because it is too large, send this message to the " +
+      "rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
   }),
   RoleFailing: kind({
     severity: "blocking",

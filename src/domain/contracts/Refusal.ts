@@ -26,6 +26,7 @@ export interface RefusalArguments {
   readonly CP4_NotAnnounced: readonly []
   readonly CP5_OnlyGovernor: readonly [governor: Address]
   readonly CP5_NotNamed: readonly [pendingGovernor: Address]
+  readonly CP7_DecisionOutdated: readonly []
   readonly ST1_AlreadyProven: readonly [toNumber: bigint, tipNumber: bigint]
   readonly ST1_NoBlocks: readonly []
   readonly ST1_FromIsNotABoundary: readonly [from: Bytes32]

@@ -24,9 +24,11 @@ import { type Candidate, installSuccessor, knownBoundaries, nameSuccessor, switc
 import { idleClock, revertDueAt, type Turn, turnAt } from "./Turns.ts"
 import {
   type AllowedSystem,
+  announceEarlyRevert,
   announceRevert,
   type Boundary,
   type Chain,
+  type EarlyRevert,
   nameSender,
   revertUnproven,
   type Sending,
@@ -74,6 +76,8 @@ export type Event =
     | { readonly _tag: "SubmitRedundant"; readonly redundancy: Redundancy; readonly proofHolds: boolean }
     /** `StateUpdate.announceRevert`. */
     | { readonly _tag: "AnnounceRevert" }
+    /** `StateUpdate.announceEarlyRevert`. */
+    | ({ readonly _tag: "AnnounceEarlyRevert" } & EarlyRevert)
     /** `StateUpdate.revertUnproven`. */
     | { readonly _tag: "RevertUnproven"; readonly fallback: Checkpoint; readonly oldest: Checkpoint }
     /** `ProverRegistry.register`, with a value in wei. */
@@ -214,6 +218,8 @@ export const step = (state: State, event: Event): Stepped => {
       return chained(state, submitRedundant(state, sender, event.redundancy, event.proofHolds, at))
     case "AnnounceRevert":
       return chained(state, announceRevert(state, at))
+    case "AnnounceEarlyRevert":
+      return chained(state, announceEarlyRevert(state, event, at))
     case "RevertUnproven":
       return chained(state, revertUnproven(state, event.fallback, event.oldest, at))
     case "RegisterProver":

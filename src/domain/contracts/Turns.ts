@@ -116,3 +116,8 @@ export const missedAt = (sources: TurnSources, now: bigint): ReadonlyArray<{ rea
 /** L1 time after which the announced revert can be carried out; 0 if none is announced, or an update came since (CP-4). */
 export const revertDueAt = ({ revertAnnouncedAt, updatedAt }: Tip, { turnLength }: ProtocolParameters): bigint =>
   revertAnnouncedAt > updatedAt ? revertAnnouncedAt + BigInt(turnLength) : 0n
+
+/** Whether a revert was announced before the proof deadline, which only a governor can do (CP-7). */
+export const isRevertEarly = (times: Record<"idleSince" | "proofDeadline" | "revertDueAt" | "turnLength", bigint>): boolean => {
+  return times.revertDueAt !== 0n && times.revertDueAt - times.turnLength <= times.idleSince + times.proofDeadline
+}

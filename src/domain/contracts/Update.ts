@@ -12,13 +12,14 @@ import type { ProtocolParameters } from "./ProtocolParameters.ts"
 import { redundantEarnings, type StatedTransition, transitionClaim } from "./Transition.ts"
 import { ageBonus } from "./Rewards.ts"
 import type { Emission, Outcome } from "./Emission.ts"
+import { requireGovernor, requireUnexpired } from "./Governor.ts"
 import { leadAt } from "./Lead.ts"
 import { rulesOf } from "./MarketRules.ts"
 import type { Provers } from "./Provers.ts"
 import { type Redundancy, redundancyHolder } from "./Redundancy.ts"
 import type { Office } from "./Succession.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
-import { isLive, type Registry, revertTo } from "./Registry.ts"
+import { generationOf, isLive, type Registry, revertTo } from "./Registry.ts"
 import { allowTopUps } from "./TopUps.ts"
 import { bountyAt, idleClock, missedAt, revertDueAt, runningAt, type RunningTurn, type Tip, turnAt } from "./Turns.ts"
 import { mergersAfterOverlap } from "./UpdateRewards.ts"
@@ -342,14 +343,18 @@ export const submitRedundant = (
   })
 
 /** Announces a revert when the idle clock has run for longer than the proof deadline (CP-4). */
-export const announceRevert = (chain: Chain, now: bigint): Result.Result<Outcome<Chain>, Refusal> => {
+export const announceRevert = (
+  chain: Chain,
+  now: bigint,
+  deadline: number = chain.parameters.proofDeadline
+): Result.Result<Outcome<Chain>, Refusal> => {
   const { parameters, systems, tip } = chain
   if (systems.size === 0) return refuse("ST11_NoVerifier")
   const announced = revertDueAt(tip, parameters)
   if (announced !== 0n) return refuse("CP4_AlreadyAnnounced", announced)
   const { since } = idleClock(chain)
   if (since === 0n) return refuse("CP4_NothingUnproven")
-  const dueAt = since + BigInt(parameters.proofDeadline)
+  const dueAt = since + BigInt(deadline)
   if (now <= dueAt) return refuse("CP4_NotDue", dueAt)
   const next = { ...tip, revertAnnouncedAt: now }
   return Result.succeed({
@@ -357,6 +362,28 @@ export const announceRevert = (chain: Chain, now: bigint): Result.Result<Outcome
     effects: [{ _tag: "RevertAnnounced", tipNumber: tip.number, dueAt: revertDueAt(next, parameters) }]
   })
 }
+
+/** The governor's call, which holds only for one tip and one number of reverts. */
+export interface EarlyRevert {
+  readonly tipNumber: number
+  readonly generation: number
+  readonly validUntil: bigint
+}
+
+/** Announces a revert without waiting for the proof deadline (CP-7). */
+export const announceEarlyRevert = (
+  chain: Chain,
+  { generation, sender, tipNumber, validUntil }: EarlyRevert & { readonly sender: Address },
+  now: bigint
+): Result.Result<Outcome<Chain>, Refusal> =>
+  Result.gen(function*() {
+    const { registry, systems, tip } = chain
+    if (systems.size === 0) return yield* refuse("ST11_NoVerifier")
+    yield* requireUnexpired(validUntil, now)
+    yield* requireGovernor(registry, sender)
+    if (tipNumber !== tip.number || generation !== generationOf(registry)) return yield* refuse("CP7_DecisionOutdated")
+    return yield* announceRevert(chain, now, 0)
+  })
 
 /** Takes back the checkpoints beyond the tip, as it was announced (CP-4). Turns that passed before are missed (ST-6). */
 export const revertUnproven = (chain: Chain, fallback: Checkpoint, oldest: Checkpoint, now: bigint): Result.Result<Outcome<Chain>, Refusal> => {

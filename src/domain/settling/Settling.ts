@@ -151,14 +151,18 @@ export interface SettlingDecision {
 export const idleSince = ({ open: [oldest], updatedAt }: Pick<RollupFacts, "open" | "updatedAt">): bigint | undefined =>
   oldest === undefined || oldest.registeredAt > updatedAt ? oldest?.registeredAt : updatedAt
 
-/** The revert that threatens the open checkpoints: it is announced, or can be (CP-4). */
+/**
+ * The revert that threatens the open checkpoints: it is announced, or can be (CP-4). Before the deadline, only the
+ * governor can have announced one, and it wants those checkpoints gone (CP-7). So that one is no reason for haste.
+ */
 const revertOf = (rollup: RollupFacts, { proofDeadline }: ProtocolParameters) => {
   const { open: [oldest], revertDueAt, settled, timestamp } = rollup
   const since = idleSince(rollup)
   if (settled === undefined || oldest === undefined || since === undefined) return undefined
+  if (timestamp <= since + BigInt(proofDeadline)) return undefined
   const { checkpoint } = oldest
   if (revertDueAt !== null) return { step: { _tag: "Revert", fallback: settled, oldest: checkpoint } as const, isDue: timestamp > revertDueAt }
-  return timestamp > since + BigInt(proofDeadline) ? { step: { _tag: "AnnounceRevert", oldest: checkpoint } as const, isDue: true } : undefined
+  return { step: { _tag: "AnnounceRevert", oldest: checkpoint } as const, isDue: true }
 }
 
 /** The time by which the first goes earlier in a race than the second. */

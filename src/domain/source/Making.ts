@@ -20,6 +20,7 @@ import type { Pace } from "./Offer.ts"
 import type { RestartPlan } from "./Restart.ts"
 import type { SourceBlock } from "./SourceChain.ts"
 import { restartedAt, type Standing } from "./Standing.ts"
+import type { TermChanges } from "./Terms.ts"
 
 /** In milliseconds. */
 const times = {
@@ -101,6 +102,8 @@ export interface Facts extends LedgerFacts {
   readonly now: number
   readonly pace: Pace
   readonly hasNewTerms: boolean
+  /** The last stored batch at which the terms change, or 0. A checkpoint may have kept it under the earlier terms. */
+  readonly lastChange: number
   /** The number of L1's reverts, whether the last one is final, and whether no checkpoint has followed it. */
   readonly generation: number
   readonly isRevertFinal: boolean
@@ -189,7 +192,7 @@ export const outOfStep = (state: Making): Making => ({
 const computeAgain = (state: Making, facts: Facts): Decision => {
   const work = firstOpenWork(facts)
   const last = parentNumber(work) + 2 * Math.max(facts.pace.checkpointInterval, facts.pace.maxBlocks)
-  const checkUpTo = droppedIn(state) === undefined ? last : Infinity
+  const checkUpTo = droppedIn(state) === undefined ? Math.max(last, facts.lastChange) : Infinity
   return { state: { ...state, work, checkUpTo }, step: { _tag: "Forget" } }
 }
 
@@ -315,6 +318,14 @@ export const dispute = (
   if (!facts.isRevertFinal) return { state, refusal: `${reason}, and L1's revert is not final yet` }
   return { state, refusal: facts.now < since + times.dispute ? reason : undefined }
 }
+
+/**
+ * Whether late terms can explain why the node's blocks give another batch than the stored one. They change where a
+ * batch ends and what it costs, and never the gas or the roots of the same blocks.
+ */
+export const differsByTerms = (changes: TermChanges, stored: Batch, computed: Batch): boolean =>
+  changes.some(({ fromBatch }) => fromBatch <= stored.header.number) &&
+  (stored.height !== computed.height || stored.header.proverPrice !== computed.header.proverPrice)
 
 export const afterNoCut = (state: Making, { id }: Checkpoint, at: number): Making => ({ ...state, noCut: { id, at } })
 

@@ -6,16 +6,20 @@ import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { describedBy, isWindDown } from "../../chains/l1/contracts/Successors.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import { RollupView } from "../../chains/l1/RollupView.ts"
+import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
+import { revertCall } from "../posting/DueCalls.ts"
+import { readUnsettled, unitOf } from "./EarlyRevert.ts"
 import { executorOf } from "./GovernorReview.ts"
-import { type AnyDecision, Approval, type DecisionOf, keysOf, refuse, timeOf } from "./Proposal.ts"
+import { type AnyDecision, Approval, type DecisionOf, type EarlyRevert, keysOf, refuse, timeOf } from "./Proposal.ts"
 import { type L1Step, nextJoinOf, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
 import { isSafeFile, readSafeFile } from "./SafeFile.ts"
-import { installSuccessor, sendDecision, type Sender } from "./Sending.ts"
+import { installSuccessor, sendDecision, type Sender, sendUnlessDone } from "./Sending.ts"
 import { readRegistry, readProgress, type Registry } from "./Progress.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { unsettledBlocks } from "./UnsettledBlocks.ts"
@@ -50,6 +54,7 @@ const announce = Effect.fnUntraced(
       `the successor ${named} is named. To install it, run this command again between ${from} and ${until}`
     )
     if (ends) return yield* Effect.logInfo(`tell the provers and the users that no block may settle after ${from}`)
+    yield* Effect.logInfo(`to have it installed unattended, restart \`lignum post\` with --install ${named}`)
     // The file may be left from another proposal.
     const hasNext = yield* readDeployment(nextJoinOf(rollup)).pipe(
       Effect.flatMap((next) => readL1("reading the successor", (client) => describedBy(client, next))),
@@ -92,6 +97,29 @@ const completeSuccession = Effect.fnUntraced(
     )
   }
 )
+
+/** `post` carries the revert out, too. This is for a team whose `post` is down or of an earlier version. */
+const completeRevert = Effect.fnUntraced(function*(rollup: RollupFiles & Sender, { generation, tip }: EarlyRevert): L1Step<void> {
+  const registry = yield* readRegistry(rollup)
+  const unsettled = yield* readUnsettled(registry)
+  const checkpoints = `the checkpoints after ${unitOf(rollup.deployment)} ${tip}`
+  if (unsettled.generation === generation && registry.now <= unsettled.revertDueAt) {
+    return yield* Effect.logInfo(
+      `the revert is announced. After ${timeOf(unsettled.revertDueAt)}, \`lignum post\` or this command reverts ` +
+        `${checkpoints}, unless an update comes first`
+    )
+  }
+  const isDone = (block: bigint) => {
+    return Effect.map(Effect.flatMap(readRegistry(rollup, block), readUnsettled), (now) => now.generation > generation)
+  }
+  if (unsettled.generation === generation) {
+    const seen = yield* Effect.provide(RollupView.use(({ present }) => present), layerView(rollup, rollup.account))
+    const call = revertCall(registry.inOffice, seen)
+    if (call === undefined && !(yield* isDone(BigInt(seen.block.number)))) return yield* refuse(`a prover has settled ${checkpoints}`)
+    if (call !== undefined) yield* sendUnlessDone(rollup, { step: `reverting ${checkpoints}`, call, isDone })
+  }
+  yield* Effect.logInfo(`L1 has reverted ${checkpoints}. The validators replace them once L1 has finalized that`)
+})
 
 interface Decided {
   readonly decision: AnyDecision
@@ -160,6 +188,8 @@ export const decide = Effect.fn("decide")(
         const name = Object.entries(rollup.deployment.proofSystems).find(([, { id }]) => id === decision.system)?.[0]
         return yield* Effect.logInfo(`the verifier of proof system ${name ?? decision.system} is switched off`)
       }
+      case "revert":
+        return yield* completeRevert(rollup, decision)
       case "successor":
         return yield* completeSuccession(rollup, decision.contract, goOn)
     }

@@ -6,7 +6,7 @@ import { accountText, readAccountKind } from "../../chains/l1/contracts/Governan
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import type { Registry } from "./Progress.ts"
 import { type AnyProposal, type RoleChange, timeOf } from "./Proposal.ts"
-import { governorCallOf, safeTxHashOf } from "./SafeFile.ts"
+import { governorCallOf, safeTxHashOf, targetOf } from "./SafeFile.ts"
 import type { Lines } from "./SuccessorReview.ts"
 
 export const describeRoleChange = async (
@@ -41,7 +41,7 @@ export const describeTransaction = async (
   const until = proposal.decision.kind === "accept-governor" ? "" : ` until ${timeOf(proposal.validUntil)}`
   const lines = [
     `${executor}, ${accountText(account)}, can send this${until}.`,
-    `It is one call of ${proposal.registry}, with ${size(governorCallOf(proposal))} bytes of data and no ether.`
+    `It is one call of ${targetOf(proposal)}, with ${size(governorCallOf(proposal))} bytes of data and no ether.`
   ]
   if (account.is !== "safe") return lines
   const nonce = givenNonce ?? account.nonce

@@ -31,8 +31,9 @@ export const describeInheritance = Effect.fnUntraced(function*(
     if ((yield* onL1Step(step, () => isWindDown(client, address))) && isCreatedBy(yield* windDownCode, code)) continue
     const revision = earlierRevisionOf("StateUpdate", code)
     if (revision === 1 && isNewest) return disownsBlocks
-    if (revision !== undefined) break
-    if (!isCreatedBy(contracts.StateUpdate.bytecode, code)) {
+    // Only from the fourth revision on does a state update ask its predecessor.
+    if (revision !== undefined && revision < 4) break
+    if (revision === undefined && !isCreatedBy(contracts.StateUpdate.bytecode, code)) {
       return `WARNING: bridges go on believing ${address}, whose code is not lignum's, and which can declare any ` +
         "block proven. An upgrade with --resume-at ends that."
     }

@@ -9,6 +9,7 @@ import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { readAt, readOne, registryGetters, stateUpdateGetters, validatorsAt } from "../../chains/l1/contracts/Getters.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { successorDigest, type ValidatorSet } from "../../domain/QuorumCertificate.ts"
+import { progressOfRevert, readUnsettled } from "./EarlyRevert.ts"
 import { type AnyDecision, type AnyProposal, isRoleChange, keysOf, latestTime, timeOf } from "./Proposal.ts"
 
 /** The registry as of one L1 block. Times are L1's, in seconds. */
@@ -66,13 +67,14 @@ export const proposalOf = <Decision extends AnyDecision>(
 /** A successor counts as decided once it is named. */
 export type Progress = { readonly is: "open" | "decided" } | { readonly is: "void"; readonly reason: string }
 
-const isDecided = ({ decision, epoch }: AnyProposal, registry: Registry, isSwitchedOff: boolean): boolean => {
+const isDecided = ({ decision, epoch }: AnyProposal, registry: Registry, isInStateUpdate: boolean): boolean => {
   const { governor, inOffice, named, namings, pendingGovernor, validators } = registry
   switch (decision.kind) {
     case "hand-over":
       return validators.epoch > epoch && concat(validators.publicKeys) === concat(keysOf(decision.validators))
     case "switch-off":
-      return isSwitchedOff
+    case "revert":
+      return isInStateUpdate
     case "successor":
       return namings > decision.namings && [inOffice, named].includes(decision.contract)
     case "name-governor":
@@ -86,7 +88,8 @@ export type Party = "validators" | "governor"
 
 const whyNotTheirs = (decision: AnyDecision, { governor = zeroAddress }: Registry, by: Party): string | undefined => {
   if (governor === zeroAddress) {
-    return by === "governor" || isRoleChange(decision) ? "the rollup was deployed without a governor" : undefined
+    const needsOne = by === "governor" || isRoleChange(decision) || decision.kind === "revert"
+    return needsOne ? "the rollup was deployed without a governor" : undefined
   }
   if (by === "governor" || decision.kind === "switch-off") return undefined
   return `only the governor ${governor} decides this. Its owners read the proposal with \`lignum review\``
@@ -104,16 +107,17 @@ const whyStale = ({ decision, epoch, validUntil }: AnyProposal, registry: Regist
   if (by === "validators" && decision.kind === "successor" && decision.namings !== registry.namings) {
     return "the validators have made another decision on a successor"
   }
-  if (decision.kind === "switch-off" && decision.stateUpdate !== registry.inOffice) {
+  if ("stateUpdate" in decision && decision.stateUpdate !== registry.inOffice) {
     return `the state update ${decision.stateUpdate} is not active`
   }
   return registry.now >= validUntil ? `it expired at ${timeOf(validUntil)}` : undefined
 }
 
+/** @param isInStateUpdate whether the state update shows the switch-off or the revert */
 export const progressOf = (
   proposal: AnyProposal,
   registry: Registry,
-  isSwitchedOff: boolean,
+  isInStateUpdate: boolean,
   by: Party = "validators"
 ): Progress => {
   if (proposal.chainId !== registry.chainId || proposal.registry !== registry.address) {
@@ -122,22 +126,28 @@ export const progressOf = (
   }
   const reason = whyNotTheirs(proposal.decision, registry, by)
   if (reason !== undefined) return { is: "void", reason }
-  if (isDecided(proposal, registry, isSwitchedOff)) return { is: "decided" }
+  if (isDecided(proposal, registry, isInStateUpdate)) return { is: "decided" }
   const stale = whyStale(proposal, registry, by)
   return stale === undefined
     ? { is: "open" }
     : { is: "void", reason: `the proposal is stale: ${stale}. Propose it again` }
 }
 
-export const readProgress = (
+export const readProgress = Effect.fnUntraced(function*(
   registry: Registry,
   proposal: AnyProposal,
   by?: Party
-): Effect.Effect<Progress, L1StepFailed, L1Client> =>
-  readL1("reading the verifier", async (client) => {
-    const { decision } = proposal
-    const { blockNumber, inOffice: address } = registry
-    const isSwitchedOff = decision.kind === "switch-off" && decision.stateUpdate === address &&
-      await readOne(client, blockNumber, stateUpdateGetters(address).verifierOf(decision.system)) === zeroAddress
-    return progressOf(proposal, registry, isSwitchedOff, by)
-  })
+): Effect.fn.Return<Progress, L1StepFailed, L1Client> {
+  const { decision } = proposal
+  const { blockNumber, inOffice } = registry
+  if (decision.kind === "revert" && decision.stateUpdate === inOffice) {
+    const revert = progressOfRevert(decision, yield* readUnsettled(registry))
+    const progress = progressOf(proposal, registry, revert.is === "decided", by)
+    return progress.is === "open" ? revert : progress
+  }
+  const isSwitchedOff = decision.kind === "switch-off" && decision.stateUpdate === inOffice &&
+    (yield* readL1("reading the verifier", (client) => {
+      return readOne(client, blockNumber, stateUpdateGetters(inOffice).verifierOf(decision.system))
+    })) === zeroAddress
+  return progressOf(proposal, registry, isSwitchedOff, by)
+})

@@ -1,5 +1,5 @@
 /**
- * What a rollup decides on (CP-3, CP-5, ST-10, ST-11), and the two files that carry a decision between machines.
+ * What a rollup decides on (CP-3, CP-5, CP-7, ST-10, ST-11), and the two files that carry a decision between machines.
  */
 import { Schema } from "effect"
 import { concat, encodeFunctionData, type Hex } from "viem"
@@ -65,8 +65,12 @@ const RoleChange = Schema.Union([
 ])
 export type RoleChange = typeof RoleChange.Type
 
+/** Only a governor decides this. It holds for one settled tip and one number of reverts (CP-7). */
+const EarlyRevert = Schema.Struct({ kind: Schema.Literal("revert"), stateUpdate: Address, tip: Count, generation: upTo(2 ** 32 - 1) })
+export type EarlyRevert = typeof EarlyRevert.Type
+
 /** A proposal to the validators or to a governor. */
-export const AnyProposal = Schema.Struct({ ...Proposal.fields, decision: Schema.Union([Decision, RoleChange]) })
+export const AnyProposal = Schema.Struct({ ...Proposal.fields, decision: Schema.Union([Decision, RoleChange, EarlyRevert]) })
 export type AnyProposal = typeof AnyProposal.Type
 export type AnyDecision = AnyProposal["decision"]
 

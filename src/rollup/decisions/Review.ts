@@ -9,6 +9,7 @@ import { verifierIn, verifiersIn } from "../../chains/l1/contracts/Successors.ts
 import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf, signDigest, type ValidatorKey, type ValidatorKeyPair, verifyPossession } from "../../domain/QuorumCertificate.ts"
+import { describeRevert } from "./EarlyRevert.ts"
 import { describeRoleChange, describeTransaction } from "./GovernorReview.ts"
 import {
   type AnyDecision,
@@ -95,6 +96,7 @@ const describe = Effect.fnUntraced(
     if (isRoleChange(decision)) {
       return yield* onL1Step("reading the next governor", () => describeRoleChange(review.client, review.registry, decision))
     }
+    if (decision.kind === "revert") return yield* describeRevert(review.deployment, review.registry)
     if (decision.kind === "hand-over") return yield* describeHandOver(review, decision)
     if (decision.kind === "switch-off")
       return yield* onL1Step("reading the verifiers", () => describeSwitchOff(review, decision))

@@ -7,7 +7,7 @@
 import { Effect, FileSystem, Predicate, Schema } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import { encodeFunctionData, hashTypedData, type Hex, keccak256, parseAbiParameters, stringToHex } from "viem"
-import { checkpointRegistryAbi as abi } from "../../chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi as abi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { readJson } from "../../platform/config/ConfigurationFile.ts"
@@ -16,7 +16,11 @@ import { AnyProposal, callOf, type DecisionRefused, encodeProposal, refuse } fro
 
 const noCertificate = new QuorumCertificate({ signers: 0n, signature: "0x" })
 
-/** The governor's call of the registry. */
+/** The contract that the governor calls. */
+export const targetOf = ({ decision, registry }: AnyProposal): Address => {
+  return decision.kind === "revert" ? decision.stateUpdate : registry
+}
+
 export const governorCallOf = ({ decision, ...proposal }: AnyProposal): Hex => {
   switch (decision.kind) {
     case "name-governor": {
@@ -25,6 +29,10 @@ export const governorCallOf = ({ decision, ...proposal }: AnyProposal): Hex => {
     }
     case "accept-governor":
       return encodeFunctionData({ abi, functionName: "acceptGovernor" })
+    case "revert": {
+      const args = [BigInt(decision.tip), decision.generation, BigInt(proposal.validUntil)] as const
+      return encodeFunctionData({ abi: stateUpdateAbi, functionName: "announceEarlyRevert", args })
+    }
     default:
       return callOf({ ...proposal, decision }, noCertificate)
   }
@@ -32,7 +40,7 @@ export const governorCallOf = ({ decision, ...proposal }: AnyProposal): Hex => {
 
 const executedPart = (proposal: AnyProposal): object => ({
   chainId: `${proposal.chainId}`,
-  transactions: [{ to: proposal.registry, value: "0", data: governorCallOf(proposal) }]
+  transactions: [{ to: targetOf(proposal), value: "0", data: governorCallOf(proposal) }]
 })
 
 /** The text that the Transaction Builder hashes. An object is the list of its sorted keys, and then their values. */
@@ -87,7 +95,7 @@ const SafeTx = parseAbiParameters(
 
 /** The hash that the owners of a Safe of version 1.3 or later sign (EIP-712), for a plain call without a refund. */
 export const safeTxHashOf = (proposal: AnyProposal, safe: Address, nonce: number): Hex => {
-  const call = { to: proposal.registry, value: 0n, data: governorCallOf(proposal), operation: 0 }
+  const call = { to: targetOf(proposal), value: 0n, data: governorCallOf(proposal), operation: 0 }
   const refund = { safeTxGas: 0n, baseGas: 0n, gasPrice: 0n, gasToken: zeroAddress, refundReceiver: zeroAddress }
   return hashTypedData({
     domain: { chainId: proposal.chainId, verifyingContract: safe },

@@ -2,16 +2,16 @@
  * The transactions of a decision. A running `post` may use the same account, so no nonce is planned ahead.
  */
 import { Effect, FileSystem, Option, type PlatformError, Schema } from "effect"
-import { concat, encodeFunctionData, getContractAddress, type Hex, keccak256, type PublicClient } from "viem"
+import { concat, getContractAddress, type Hex, keccak256, type PublicClient } from "viem"
 import type { Transaction } from "../../chains/l1/account/L1Account.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import { type PaidContracts, payerOf } from "../../chains/l1/account/Registration.ts"
-import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { sendFrom } from "../../chains/l1/account/Payer.ts"
 import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
 import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { installCall } from "../posting/DueCalls.ts"
 import { callOf, Created, type Proposal } from "./Proposal.ts"
 import { readRegistry, readProgress } from "./Progress.ts"
 
@@ -50,10 +50,7 @@ export const sendDecision = (
 export const installSuccessor = (sender: Sender, contract: Address): Effect.Effect<void, L1StepFailed> =>
   sendUnlessDone(sender, {
     step: "installing the successor",
-    call: {
-      to: sender.deployment.registry,
-      data: encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "installSuccessor" })
-    },
+    call: installCall(sender.deployment.registry),
     isDone: (blockNumber) => Effect.map(readRegistry(sender, blockNumber), ({ inOffice }) => inOffice === contract)
   })
 

@@ -4,6 +4,7 @@
  */
 import { Duration, Effect, Schema } from "effect"
 import { decodeDeployData, type Hex, keccak256, type PublicClient } from "viem"
+import type { JoinFile } from "../../chains/JoinFile.ts"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { checkpointRegistryAbi, groth16BatchVerifierAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
@@ -15,6 +16,7 @@ import { revertOf } from "../../chains/l1/Calls.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
 import { readOne, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { Checkpoint } from "../../domain/Checkpoint.ts"
+import { earlierCreation } from "../../chains/l1/contracts/EarlierRevisions.ts"
 import { hasFund, refundFigures } from "../../domain/contracts/MarketRules.ts"
 import { designations } from "../../domain/contracts/ProtocolParameters.ts"
 import { ether, exactEther } from "../../domain/Ether.ts"
@@ -33,7 +35,7 @@ export type Lines = ReadonlyArray<string>
 export type ReviewFailed = DecisionRefused | L1StepFailed | ContractsDoNotCompile
 
 export interface Review extends RollupContracts {
-  readonly deployment: RollupContracts["deployment"] & Servers
+  readonly deployment: RollupContracts["deployment"] & Servers & Pick<JoinFile, "source">
   readonly client: PublicClient
   readonly registry: Registry
   /** Verifiers that the reviewer has built, and that the successor must have. */
@@ -141,7 +143,12 @@ const describeParameters = async (subject: Subject, systems: number): Promise<Li
   return changes.length === 0 ? ["No parameter changes."] : changes
 }
 
-const decodeUpgrade = ({ contracts: { StateUpdate: { bytecode } } }: ContractBuild, data: Hex) => {
+/** The code of lignum's state update in a creation. A proposal of version 0.4.0 has the fourth revision. */
+const upgradeCodeIn = ({ contracts: { StateUpdate: { bytecode } } }: ContractBuild, data: Hex): Hex | undefined => {
+  return data.startsWith(bytecode) ? bytecode : earlierCreation("StateUpdate", data, 4)
+}
+
+const decodeUpgrade = (bytecode: Hex, data: Hex) => {
   const [, vault, , start, verifiers] = decodeDeployData({ abi: stateUpdateAbi, bytecode, data }).args
   const resumeAt = BigInt(start.parentId) === 0n ? undefined : Schema.decodeSync(Checkpoint)({
     ...start,
@@ -160,7 +167,8 @@ export const resumePointOf = Effect.fnUntraced(function*(
   const build = yield* compiledContracts
   return yield* onL1Step(step, async () => {
     const data = await creationOf(subject, subject.contract)
-    return data.startsWith(build.contracts.StateUpdate.bytecode) ? decodeUpgrade(build, data).resumeAt : undefined
+    const bytecode = upgradeCodeIn(build, data)
+    return bytecode === undefined ? undefined : decodeUpgrade(bytecode, data).resumeAt
   })
 })
 
@@ -205,9 +213,11 @@ const describeResume = Effect.fnUntraced(function*(
 const describeUpgrade = Effect.fnUntraced(function*(
   subject: Subject,
   build: ContractBuild,
+  bytecode: Hex,
   data: Hex
 ): Effect.fn.Return<Lines, ReviewFailed> {
-  const { resumeAt, vault, verifiers } = yield* onL1Step(step, async () => decodeUpgrade(build, data))
+  const { resumeAt, vault, verifiers } = yield* onL1Step(step, async () => decodeUpgrade(bytecode, data))
+  const version = bytecode === build.contracts.StateUpdate.bytecode ? "this version" : "version 0.4.0, which has no early revert"
   // The constructor has checked that both registries belong to this vault.
   if (vault !== subject.deployment.vault) return yield* refuse(`the successor was deployed for another vault, ${vault}`)
   const systems = yield* onL1Step(step, () => {
@@ -215,7 +225,7 @@ const describeUpgrade = Effect.fnUntraced(function*(
   })
   return [
     `UPGRADE: ${subject.contract} replaces the state update ${subject.registry.inOffice}.`,
-    "It was created from lignum's own code, of this version. The money stays in the vault.",
+    `It was created from lignum's own code, of ${version}. The money stays in the vault.`,
     ...resumeAt === undefined
       ? ["It continues from the proven tip, and skips no proof.", yield* describeInheritance(subject, build)]
       : yield* describeResume(subject, resumeAt),
@@ -261,7 +271,8 @@ export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): 
   }
   const data = yield* onL1Step(step, () => creationOf(subject, contract))
   const build = yield* compiledContracts
-  if (data.startsWith(build.contracts.StateUpdate.bytecode)) return yield* describeUpgrade(subject, build, data)
+  const bytecode = upgradeCodeIn(build, data)
+  if (bytecode !== undefined) return yield* describeUpgrade(subject, build, bytecode, data)
   if (subject.built.length > 0)
     return yield* refuse(`${contract} is not known to be lignum's state update, so --keys cannot be compared`)
   if ((yield* onL1Step(step, () => isWindDown(client, contract))) && data.startsWith(yield* windDownCode)) {

@@ -16,6 +16,7 @@ import { streamLimits } from "../../platform/net/JsonAnswers.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import type { DueOptions } from "./DueCalls.ts"
 import { postFrom } from "./PostCheckpoints.ts"
 import { makeCostReader } from "../sequencer/CostReader.ts"
 import { type DeployedRollup, ledgerUrlOf, readDeployedRollup } from "../config/DeployedRollup.ts"
@@ -30,7 +31,7 @@ import { termsReader } from "../terms/TermsFile.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
 
-export interface PostOptions {
+export interface PostOptions extends Pick<DueOptions, "install"> {
   /** Whether another account pays. A rollup with a source knows that by itself. */
   readonly registersOnly?: boolean
   /** Further names under which the page and the metrics answer. */
@@ -39,7 +40,7 @@ export interface PostOptions {
   readonly data?: string | undefined
 }
 
-type Posted = DeployedRollup & Required<Omit<PostOptions, "data">>
+type Posted = DeployedRollup & Required<Omit<PostOptions, "data" | "install">> & DueOptions
 
 /** Only a warning, because a `post` without a daily budget can work without its files. */
 const prepareDataFolder = Effect.fnUntraced(
@@ -102,7 +103,8 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
   const deployed = yield* readDeployedRollup(path, data)
   yield* prepareDataFolder(data)
   const hostNames = [listen.host, ...options.hostNames ?? []]
-  const rollup = { ...deployed, hostNames, registersOnly: options.registersOnly === true || deployed.registersOnly }
+  const registersOnly = options.registersOnly === true || deployed.registersOnly
+  const rollup = { ...deployed, hostNames, registersOnly, install: options.install }
   const { ledger, source } = rollup.join
   const hasSource = source !== undefined
   const ledgerUrl = hasSource && ledger !== undefined ? ledger.url : yield* ledgerUrlOf(rollup, path)

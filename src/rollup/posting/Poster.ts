@@ -37,12 +37,13 @@ import { superviseLoops } from "../../platform/process/Loops.ts"
 import { retryForever, retryStream } from "../../platform/telemetry/Retry.ts"
 import { checkpointGas, FundKeeper, type FundOptions } from "./FundKeeper.ts"
 import { CertificateJudge, type Chain } from "./CertificateJudge.ts"
+import { DueCalls, type DueOptions } from "./DueCalls.ts"
 import { registrationsOf, rehearse } from "./Registrations.ts"
 import { type Progress, ProgressTracker } from "./ProgressTracker.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
 import { readPosterState, type StateServices, type PosterState, untilOutdated, viewWhere } from "./PosterState.ts"
 
-export interface PosterSettings extends FeeOptions, FundOptions {
+export interface PosterSettings extends DueOptions, FeeOptions, FundOptions {
   readonly deployment: Pick<Deployment, "chainId" | "genesis" | "registry" | "vault">
   /** The planned time between two blocks. */
   readonly blockTime?: Duration.Input | undefined
@@ -86,6 +87,7 @@ class Rounds {
   readonly #judge: CertificateJudge
   readonly #fund: FundKeeper
   readonly #fees: FeePayer
+  readonly #due: DueCalls
   /** The block whose checkpoint the source has withdrawn, until nothing is pending any more. */
   #toCancel: number | undefined
   /** The withdrawals that were dealt with. Validators sign a number once between two reverts or hand-overs. */
@@ -107,6 +109,7 @@ class Rounds {
     this.#judge = judge
     this.#fund = fund
     this.#fees = fees
+    this.#due = new DueCalls(options, options.deployment.registry)
   }
 
   /** Cancels what the source has withdrawn, or else takes the next step until the source withdraws something. */
@@ -140,11 +143,11 @@ class Rounds {
     })
   }
 
-  /** Pays for what L1 has registered, or else posts the next chain. Ends early if L1 changes meanwhile. */
+  /** Makes a due call, or pays for what L1 has registered, or else posts the next chain. Ends early if L1 changes. */
   #advance(state: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
-      if (yield* this.#payForHead(state)) return
-      const untilNews = Effect.raceFirst(untilOutdated(state), this.#untilHeadIsConfirmed(state))
+      if ((yield* this.#due.send(state)) || (yield* this.#payForHead(state))) return
+      const untilNews = Effect.raceAllFirst([untilOutdated(state), this.#due.untilOutdated(state), this.#untilHeadIsConfirmed(state)])
       const chain = yield* Effect.raceFirst(this.#nextChain(state), Effect.as(untilNews, undefined))
       if (chain === undefined) return
       // L1 refuses a checkpoint that another poster has just registered, which is no failure.
@@ -203,7 +206,7 @@ class Rounds {
   /** Waits for checkpoints, and for the end of the others' head start. Undefined if a payment is to be tried again. */
   #nextChain({ epoch, head }: PosterState): Step<Chain | undefined> {
     return Effect.gen({ self: this }, function*() {
-      const untilRetry = Effect.raceFirst(this.#fund.untilRetry(), this.#fees.untilRetry())
+      const untilRetry = Effect.raceAllFirst([this.#fund.untilRetry(), this.#fees.untilRetry(), this.#due.untilRetry()])
       const chain = yield* Effect.raceFirst(this.#waiting(head), Effect.as(untilRetry, undefined))
       const forPayer = this.#options.registersOnly ? headStart.forPayer : 0
       const blocks = forPayer + (this.#lostIn === epoch ? headStart.forWinner : 0)

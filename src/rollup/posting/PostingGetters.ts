@@ -17,10 +17,11 @@ import {
   vaultGetters
 } from "../../chains/l1/contracts/Getters.ts"
 import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
-import { windDownAbi } from "../../chains/l1/contracts/Successors.ts"
+import { isWindDown, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { L1Client } from "../../chains/l1/L1Client.ts"
 import { hasFund, type MarketRules } from "../../domain/contracts/MarketRules.ts"
-import type { CheckpointId } from "../../domain/Hash.ts"
+import { isRevertEarly } from "../../domain/contracts/Turns.ts"
+import type { Address, CheckpointId } from "../../domain/Hash.ts"
 import type { ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { DisownedDebts } from "./DisownedDebts.ts"
 
@@ -67,12 +68,31 @@ export const readFundRules = async (client: PublicClient, deployment: Deployment
   return hasFund({ market }) ? market : undefined
 }
 
+/** What the decisions of the moment are. */
+export interface Office {
+  readonly stateUpdate: Address
+  /** Whether a revert is announced that only the governor can have announced (CP-7). */
+  readonly isRevertEarly: boolean
+  readonly namesWindDown: boolean
+}
+
+const readOffice = async (client: PublicClient, deployment: Deployment, block: number): Promise<Office> => {
+  const { stateUpdate, successor } = await readAt(client, block, Struct.pick(registryGetters(deployment), ["stateUpdate", "successor"]))
+  const times = Struct.pick(stateUpdateGetters(stateUpdate), ["idleSince", "revertDueAt", "turnLength", "proofDeadline"])
+  return {
+    stateUpdate,
+    isRevertEarly: isRevertEarly(await readAt(client, block, times)),
+    namesWindDown: successor !== null && await isWindDown(client, successor.contract)
+  }
+}
+
 type Step<A> = Effect.Effect<A, L1StepFailed>
 
 export class PostingGetters extends Context.Service<PostingGetters, {
   /** Whether there are several providers to compare. */
   readonly isCrossChecked: boolean
   readonly stateAt: (block: number) => Step<HeadAndFees>
+  readonly officeAt: (block: number) => Step<Office>
   readonly validators: Step<ValidatorSet>
   /** The block of a registered checkpoint. */
   readonly numberOf: (id: CheckpointId) => Step<number>
@@ -91,6 +111,7 @@ const make = ({ reader, urls }: L1Client["Service"], deployment: Deployment): Po
   return {
     isCrossChecked: urls.length > 1,
     stateAt: (block) => onL1Step(step, () => readHeadAndFees(reader, deployment, block, debts)),
+    officeAt: (block) => onL1Step("reading the decisions", () => readOffice(reader, deployment, block)),
     validators: onL1Step("reading the validators", validators),
     numberOf: (id) => onL1Step(step, async () => (await readOne(reader, "latest", record(id))).number),
     fundRules: onL1Step("reading the settlement fund's rules", () => readFundRules(reader, deployment))

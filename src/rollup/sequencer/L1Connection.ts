@@ -11,6 +11,7 @@ import { superviseLoops } from "../../platform/process/Loops.ts"
 import { askingLedger } from "../../chains/ledger/Follower.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import type { DueOptions } from "../posting/DueCalls.ts"
 import type { FundOptions } from "../posting/FundKeeper.ts"
 import type { PriceSignalReader } from "./PriceSignals.ts"
 import type { PaidContracts } from "../../chains/l1/account/Registration.ts"
@@ -18,7 +19,7 @@ import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import { postCheckpoints } from "../posting/PostCheckpoints.ts"
 import { followReverts, type RevertFollowerOptions } from "./RevertFollower.ts"
 
-export interface L1ConnectionOptions extends Omit<PaidContracts, "confirmations">, FundOptions, RevertFollowerOptions {
+export interface L1ConnectionOptions extends Omit<PaidContracts, "confirmations">, Pick<DueOptions, "install">, FundOptions, RevertFollowerOptions {
   /** The signals for the ledger's headers. */
   readonly signals: PriceSignalReader
 }

@@ -127,11 +127,13 @@ export class BatchMaker {
   readonly #facts = Effect.fnUntraced(function*(this: BatchMaker): Doing<Making.Facts, StoreFault> {
     const { follower, rules, store, terms } = this.#parts
     const rollup = yield* follower.present
+    const newest = store.standing.newest.header.number
     return {
       ...yield* this.#ledger.facts(rollup),
       now: yield* uptime,
       pace: rules,
       hasNewTerms: terms.changes.length > store.changes.length,
+      lastChange: Math.max(0, ...store.changes.map(({ fromBatch }) => fromBatch).filter((batch) => batch <= newest)),
       generation: rollup.generation,
       isRevertFinal: follower.finalGeneration >= rollup.generation,
       endsWithRevert: rollup.reverts.at(-1)?.event.head === headOf(rollup).id
@@ -280,7 +282,7 @@ export class BatchMaker {
 
   /** Stores a batch, unless the store has it already, or has another one that must stay. */
   readonly #keep = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Doing {
-    const { store } = this.#parts
+    const { source, store } = this.#parts
     const { hash, number } = batch.header
     const [stored] = yield* store.at(number)
     if (stored === undefined) return yield* this.#put(batch, false)
@@ -288,11 +290,23 @@ export class BatchMaker {
       this.#state = Making.afterSameBatch(this.#state, batch, store.standing)
       return
     }
-    const { refusal, state } = Making.dispute(this.#state, yield* this.#facts(), number)
+    const facts = yield* this.#facts()
+    const { refusal, state } = Making.dispute(this.#state, facts, number)
     this.#state = state
-    if (refusal !== undefined) return yield* forked(refusal)
-    yield* Effect.logWarning(`the node's blocks replace the batches from ${number} on, which L1 has not confirmed`)
+    const isByTerms = Making.differsByTerms(store.changes, stored, batch) &&
+      (yield* compareWithNode(source, yield* source.finalHeight, stored)) === "same"
+    if (refusal !== undefined) return yield* isByTerms ? this.#waitToCutAnew(number, facts) : Effect.fail(forked(refusal))
+    yield* isByTerms
+      ? Effect.logInfo(`cuts the batches from ${number} on anew, by the changed terms`)
+      : Effect.logWarning(`the node's blocks replace the batches from ${number} on, which L1 has not confirmed`)
     yield* this.#put(batch, true)
+  })
+
+  /** The node is sound. If a checkpoint has fixed the stored batch again, that keeps the earlier terms. */
+  readonly #waitToCutAnew = Effect.fnUntraced(function*(this: BatchMaker, batch: number, facts: Making.Facts): Doing {
+    if (batch <= facts.fixed.header.number) this.#goOnFromNewest()
+    yield* facts.isRevertFinal ? isOver("RevertNotFinal") : see({ _tag: "RevertNotFinal", batch })
+    yield* Effect.sleep(pauseAfterFault)
   })
 
   readonly #put = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch, replaces: boolean): Doing {
@@ -309,7 +323,7 @@ export class BatchMaker {
   #endAlarms(head: number): Effect.Effect<void> {
     // A node that is always a minute late makes batches, too.
     const caughtUp = Making.parentNumber(this.#state.work) < head ? Effect.void : isOver("SourceBehind")
-    const ended = isOver("StepFailing", "SourceForked", "SourcePruned", "SourceRestarted", "TotalsTooLow")
+    const ended = isOver("StepFailing", "RevertNotFinal", "SourceForked", "SourcePruned", "SourceRestarted", "TotalsTooLow")
     return Effect.andThen(ended, caughtUp)
   }
 

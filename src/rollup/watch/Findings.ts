@@ -25,7 +25,9 @@ function* progressConditions({ l1: { time }, settling, successor }: Summary, rol
   if (settling.deadlines !== null) {
     const { deadlineAt, idleSince, isAnnounced, revertAt, turnsAt } = settling.deadlines
     if (areTurnsNear(settling.deadlines, time)) yield { _tag: "TurnsNear", idle: time - idleSince, left: turnsAt - time }
-    if (time >= (turnsAt + deadlineAt) / 2) {
+    const isEarly = isAnnounced && time <= deadlineAt
+    if (isEarly) yield { _tag: "EarlyRevert", tip: settling.settledBlock, left: revertAt - time }
+    else if (time >= (turnsAt + deadlineAt) / 2) {
       yield { _tag: "RevertNear", tip: settling.settledBlock, left: revertAt - time, isAnnounced }
     }
   }
@@ -86,6 +88,7 @@ const headlinesOf = ({ l1: { time }, progress, settling: { deadlines } }: Summar
   FeesUnpaid: "provers are not paid in full",
   ...deadlines && {
     TurnsNear: `nothing settled for ${spanText(time - deadlines.idleSince)}`,
+    EarlyRevert: "the governor has announced a revert",
     RevertNear: `a revert is possible ${deadlines.revertAt > time ? `in ${spanText(deadlines.revertAt - time)}` : "now"}`
   }
 })

@@ -102,6 +102,9 @@ function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest
       cure: "The team can wait for cheaper gas, or settle with a prover of its own."
     }
   }
+  for (const early of found.filter(({ _tag }) => _tag === "EarlyRevert")) {
+    yield { text: explainCondition(early), cure: cureOf(early) }
+  }
   if (standing.reverts > 0 && standing.floor === standing.tip) {
     yield {
       text: "L1 has already reverted a checkpoint of it, which no prover had proven",

@@ -117,7 +117,9 @@ describe("the next step of a settler", () => {
     ["CP-4: what cannot be proven is about to be reverted", { proven: 0, rollup: late }, "RevertAhead", true],
     ["CP-4: not within the deadline", { proven: 0, rollup: { timestamp: BigInt(deadline) } }, "NoProof", false],
     ["CP-4: not while updates come", { proven: 0, rollup: { ...late, updatedAt: 1n } }, "NoProof", false],
-    ["CP-4: an announced revert makes haste", { proven: 1, rollup: { revertDueAt: 90n } }, "Submit to 1", true],
+    ["CP-4: an announced revert makes haste", { proven: 1, rollup: { ...late, revertDueAt: late.timestamp + 90n } }, "Submit to 1", true],
+    ["CP-7: an early one does not", { proven: 1, rollup: { revertDueAt: 90n } }, "TooFewBlocks", false],
+    ["CP-7: and is left to `post`", { proven: 0, rollup: { revertDueAt: 30n } }, "NoProof", false],
     ["CP-4: not where the operator leaves it to others", { proven: 0, rollup: late, policy: { revertsUnproven: false } }, "NoProof", true],
     ["CP-4: not before it is known what the chain falls back to", { proven: 0, rollup: { ...late, settled: undefined } }, "NoProof", false]
   ]
@@ -172,7 +174,7 @@ describe("patience", () => {
   })
 
   it("CP-4: a node with proofs reverts only if its update has failed for its patience, and again just now", () => {
-    const rollup = { timestamp: 2_000n, revertDueAt: 1_800n }
+    const rollup = { timestamp: late.timestamp + 2_000n, revertDueAt: late.timestamp + 1_800n }
     const failing = (memory, at, now) => decide({ now, rollup, memory: { ...memory, failedAssembly: { of: ref(0).hash, at } } })
     const first = failing({}, 0, 10_000)
     const later = [failing(first.memory, 0, 400_000), failing(first.memory, 390_000, 400_000)]
@@ -180,7 +182,7 @@ describe("patience", () => {
   })
 
   it("CP-4: carries out an announced revert when it is due, and no sooner", () => {
-    const announced = (second: number): Case => ({ proven: 0, rollup: { timestamp: BigInt(second), revertDueAt: 1_800n } })
+    const announced = (second: number): Case => ({ proven: 0, rollup: { timestamp: late.timestamp + BigInt(second), revertDueAt: late.timestamp + 1_800n } })
     assert.deepStrictEqual(history([1_000, 1_301, 1_800, 1_801], announced), ["RevertAhead", "RevertAhead", "RevertAhead", "Revert"])
   })
 })
@@ -270,7 +272,7 @@ describe("FM-7: a node that wants a higher price", () => {
 
   it("does not hold in its own turn, before a revert, behind an old backlog, or if flags would count too late", () => {
     assert.strictEqual(look(holding, 1, { change: { turn: turnOf(me) } }).does, "Submit")
-    assert.strictEqual(look(holding, 1, { change: { revertDueAt: 9_000n } }).does, "Submit")
+    assert.strictEqual(look(holding, 1, { change: { timestamp: late.timestamp, revertDueAt: late.timestamp + 90n } }).does, "Submit")
     const behind = look(fresh, 3)
     assert.deepStrictEqual([behind.does, look(behind.next, 3.5, { since: 3 }).does], ["Submit", "AwaitsRaise"])
     assert.strictEqual(look(fresh, 0, { own: { parameters: { ...defaults, market: { signalIdle: 2 * hour } } } }).does, "Submit")

@@ -184,6 +184,8 @@ export const transactionOf = (
     }
     case "AnnounceRevert":
       return to(at.state, "StateUpdate", "announceRevert")
+    case "AnnounceEarlyRevert":
+      return to(at.state, "StateUpdate", "announceEarlyRevert", [event.tipNumber, event.generation, event.validUntil])
     case "RevertUnproven":
       return to(at.state, "StateUpdate", "revertUnproven", [encodeCheckpoint(event.fallback), encodeCheckpoint(event.oldest)])
     case "RegisterProver":

@@ -16,6 +16,7 @@ export const successes: ReadonlyArray<string> = [
     "SubmitUpdate",
     "SubmitRedundant",
     "AnnounceRevert",
+    "AnnounceEarlyRevert",
     "RevertUnproven",
     "RegisterProver",
     "Deregister",
@@ -96,6 +97,7 @@ export const refusals: ReadonlyArray<string> = Object.entries({
     "ST3_ProofInvalid"
   ],
   AnnounceRevert: ["CP4_AlreadyAnnounced", "CP4_NothingUnproven", "CP4_NotDue", "ST11_NoVerifier"],
+  AnnounceEarlyRevert: ["CP3_DecisionExpired", "CP4_NothingUnproven", "CP5_OnlyGovernor", "CP7_DecisionOutdated"],
   RevertUnproven: ["CP4_NotLinked", "CP4_NotLive", "CP4_NotOldest", "CP4_NotDue", "CP4_NotAnnounced", "ST11_NoVerifier"],
   RegisterProver: ["ST6_BondMismatch", "ST6_AlreadyRegistered", "ST6_StillLeaving"],
   Deregister: ["ST6_NotRegistered"],

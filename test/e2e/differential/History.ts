@@ -11,6 +11,7 @@ import { type Event, type State, step } from "../../../src/domain/contracts/Sett
 import type { Outcome } from "../../../src/domain/contracts/Emission.ts"
 import type { Candidate } from "../../../src/domain/contracts/Succession.ts"
 import { payeeOf } from "../../../src/domain/contracts/Vault.ts"
+import { generationOf } from "../../../src/domain/contracts/Registry.ts"
 import { isRegistered } from "../../../src/domain/contracts/Provers.ts"
 import { type SeededRandom, seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { accounts, anyone, blockAt, caller, type Draft, everybody, leadOf, nextTime, number, pick, refuses, totalsAt, weighted } from "./Draws.ts"
@@ -65,6 +66,7 @@ const weights: ReadonlyArray<readonly [number, Kind]> = [
 const lateWeights = ({ office, registry: { governor = zeroAddress }, systems }: State): typeof weights => [
   ...weights,
   ...(governor === zeroAddress ? [] : [[5, "NameGovernor"], [5, "AcceptGovernor"]] as const),
+  [governor === zeroAddress ? 1 : 8, "AnnounceEarlyRevert"],
   office.named !== undefined ? [4, "InstallSuccessor"] : office.predecessors.length > 0 ? [8, "NameSuccessor"] : [0, "NameSuccessor"],
   ...(systems.size === 0 ? [[20, "AnnounceRevert"], [20, "RevertUnproven"]] as const : [[systems.size === 1 ? 8 : 2, "SwitchOff"] as const])
 ]
@@ -211,6 +213,11 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
       return only(drawRedundancy(draft))
     case "AnnounceRevert":
       return only({ _tag: kind, sender, at })
+    case "AnnounceEarlyRevert": {
+      const near = (number: number) => random.chance(7, 8) ? number : Math.abs(number + pick(random, [-1, 1]))
+      const decision = { tipNumber: near(state.tip.number), generation: near(generationOf(state.registry)) }
+      return only({ _tag: kind, sender: decider(draft), at, ...decision, validUntil: drawExpiry(draft) })
+    }
     case "RevertUnproven":
       return only(drawRevert(draft))
     case "RegisterProver": {

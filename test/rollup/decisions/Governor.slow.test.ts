@@ -1,9 +1,14 @@
 // @module-tag realtime
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, expect } from "@effect/vitest"
+import { Effect, Logger } from "effect"
 import { rmSync, writeFileSync } from "node:fs"
-import { createPublicClient, custom, zeroAddress } from "viem"
+import { createPublicClient, custom, getAddress, zeroAddress } from "viem"
 import { readAccountKind } from "../../../src/chains/l1/contracts/Governance.ts"
+import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
+import { postRollup } from "../../../src/rollup/posting/PostRollup.ts"
+import { lignumHere } from "../../cli/lignum.ts"
 import { entries, pairs, word } from "../deciding.ts"
 import { deployed, freshNode, prover, team, withSource } from "./deployed.ts"
 import { createSafe, execute } from "./safe.ts"
@@ -97,6 +102,63 @@ governed("CP-5: stolen keys name no successor, and the Safe replaces the verifie
   assert.isTrue(await its.settle(1))
 })
 
+const passTurn = ({ chain }) => chain.increaseTime({ seconds: 1_801 }).then(() => chain.mine({ blocks: 1 }))
+
+governed("CP-7: the Safe reverts early, and each command says what stands in the way", withSource, async (its) => {
+  const { deciding, govern, ok, proposing, refused } = its
+  assert.include(await refused(proposing("revert")), "nothing to revert")
+  for (const number of [1, 2, 3]) await its.register(number)
+  await its.settle(1)
+  assert.include(await refused(proposing("revert", "--from-batch", "1")), "Restart the ledger")
+  assert.include(await refused(proposing("revert", "--from-batch", "4")), "no checkpoint on L1 covers batch 4")
+  assert.include(await ok(proposing("revert")), "provers may still be at work")
+  assert.include(await ok(proposing("revert", "--from-batch", "3")), "can still settle up to batch 2")
+  assert.include(await refused([...its.approving(0), "--yes"]), "only a governor reverts early")
+
+  await its.chain.increaseTime({ seconds: 5 })
+  assert.match(await govern("revert"), /EARLY REVERT: 30 min after this call[^]*after batch 1\./)
+  assert.include(await refused(proposing("revert")), "announced already")
+  await its.settle(2)
+  assert.include(await refused(deciding), "from 1 to 2, which cancels the revert")
+
+  await its.chain.increaseTime({ seconds: 5 })
+  assert.notInclude(await ok(proposing("revert", "--from-batch", "3")), "WARN")
+  await execute(its, its.file)
+  assert.include(await ok(deciding), "the revert is announced")
+  assert.include((await lignumHere(["watch", ...its.joined, "--once"])).stdout, "the governor has announced a revert")
+  await passTurn(its)
+  for (let run = 0; run < 2; run++) assert.include(await ok(deciding), "L1 has reverted the checkpoints after batch 2")
+  assert.deepStrictEqual([await its.read(its.registry, "generation"), await its.isOpen(2)], [1, true])
+})
+
+governed("CP-7, ST-10: post carries out an early revert, and installs only the successor that it is told", withSource, async (its) => {
+  const { govern, json, read, registry } = its
+  const posting = (install, meanwhile) => {
+    const running = postRollup(its.at("rollup.json"), { host: "127.0.0.1", port: 0 }, { install })
+    return Effect.runPromise(
+      Effect.andThen(running, Effect.promise(meanwhile)).pipe(
+        Effect.scoped,
+        Effect.provide([NodeServices.layer, Logger.layer([])]),
+        Effect.provideService(L1PollInterval, "100 millis")
+      )
+    )
+  }
+  const soon = (functionName) => expect.poll(() => read(registry, functionName), { timeout: 30_000 })
+  its.edit({ proofSystems: its.program(2) })
+  await govern("upgrade")
+  const { contract } = json("proposal.json").proposal.decision
+  assert.include(await its.ok(its.deciding), `--install ${contract}`)
+  await its.passDays(7)
+  await its.register(1)
+  await its.chain.increaseTime({ seconds: 5 })
+  await govern("revert")
+  await passTurn(its)
+
+  await posting(team, () => soon("generation").toBe(1))
+  assert.strictEqual((await read(registry, "successor"))[0], getAddress(contract))
+  await posting(contract, () => soon("stateUpdate").toBe(getAddress(contract)))
+})
+
 governed("CP-5: the role moves to another Safe, and each command shows who governs", {}, async (its) => {
   const { checking, deploying, edit, govern, ok, proposing, refused, safe } = its
   const next = await createSafe(its)
@@ -125,6 +187,8 @@ governed("CP-5: the role moves to another Safe, and each command shows who gover
 })
 
 deployed("CP-5: no upgrade adds a governor, and a failing provider does not hide a Safe", {}, async (its) => {
+  await its.register(1)
+  assert.include(await its.refused(its.proposing("revert")), "only a governor can revert early")
   const safe = await createSafe(its)
   its.edit({ governor: safe })
   assert.include(await its.refused(its.proposing("upgrade")), "deployed without one")

@@ -17,6 +17,7 @@ it.for([
   [{ after: 14.5 * hour }, ["TurnsNear", "RevertNear"], "a revert is possible in 10 h"],
   [{ after: 40 * hour }, ["TurnsNear", "RevertNear"], "a revert is possible in 30 min"],
   [{ after: 40 * hour, revertDueAt: start + 39 * hour }, ["TurnsNear", "RevertNear"], "a revert is possible now"],
+  [{ after: hour, revertDueAt: start + 1.5 * hour }, ["EarlyRevert"], "the governor has announced a revert"],
   [{ after: 40 * hour, tip: 8, idleSince: 0 }, [], "all is well"],
   [{ after: 40 * hour, hasVerifier: false, idleSince: 0 }, ["VerifiersOff"], "settling is switched off"],
   [{ ...inSeconds, after: 4_000 }, [], "all is well"],

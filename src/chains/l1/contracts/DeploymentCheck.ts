@@ -16,7 +16,7 @@ import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
 import { readGovernance } from "./Governance.ts"
 import { compareMarket, shortFund } from "./MarketCheck.ts"
 import { isWindDown, readLine, resumeOf, verifierIn } from "./Successors.ts"
-import { activeStateUpdate, predecessorsOf } from "./Getters.ts"
+import { activeStateUpdate, predecessorsOf, readOne, registryGetters } from "./Getters.ts"
 
 /** The genesis block, which is the first proven tip. */
 export interface Genesis {
@@ -312,7 +312,8 @@ export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.
     const address = await activeStateUpdate(client, { registry })
     if (await isWindDown(client, address)) return woundDown
     const revision = earlierRevisionOf("StateUpdate", (await client.getCode({ address })) ?? "0x")
-    return revision && revisionLacks[revision]
+    const isComplete = revision === 4 && await readOne(client, "latest", registryGetters({ registry }).governor) === zeroAddress
+    return isComplete ? undefined : revision && revisionLacks[revision]
   })
 
 /** What the validators have decided about the state update and its verifiers, or undefined. */

@@ -13,7 +13,9 @@ export const revisionLacks = {
     "through a relay (ST-1), a broken verifier can close a header to bridges (ST-9), and the refund cannot " +
     "follow L1's gas (RW-11). A successor has these fixes: see docs/rollup/deployment.md",
   3: "the state update is of lignum's third revision. Nodes work with it, and it needs no upgrade. Propose the next " +
-    "one with this version, whose successor keeps settled blocks open to bridges (ST-10)"
+    "one with this version, whose successor keeps settled blocks open to bridges (ST-10)",
+  4: "the state update is of lignum's fourth revision. Nodes work with it, and it needs no upgrade. With the next " +
+    "one, the governor can revert useless checkpoints early (CP-7)"
 } as const
 
 /** A released contract whose code has changed since. */
@@ -132,6 +134,19 @@ const released: ReadonlyArray<Released> = [
       19695, 19892, 20099, 20263, 20310, 20504, 20546, 20594, 20657, 20703, 20769, 21007, 21350, 22206, 22239,
       22273, 22427, 22478, 22546, 22603
     ]
+  },
+  {
+    name: "StateUpdate",
+    revision: 4,
+    creation: { size: 28435, sha256: "0xe93a0d68eea029ff6ff51cec05c8e1c674b77442a3d27ad0a94c876f6cc7a630" },
+    sha256: "0x58fbad4ffde2af2bdf1f2f8e32263f15cd2eed22e5dcd71f12febc160b98a8b6",
+    immutables: [
+      441, 528, 652, 723, 794, 862, 930, 1043, 1112, 1202, 2144, 2416, 2464, 3055, 4439, 4798, 4869, 5145, 5223,
+      5290, 5410, 5497, 7168, 7491, 7905, 8434, 9532, 9591, 9648, 10159, 11824, 11975, 13716, 14048, 14474, 15010,
+      16908, 17020, 17108, 17244, 17406, 17612, 17933, 18104, 18613, 18691, 18963, 19141, 19458, 19692, 19953,
+      20150, 20357, 20521, 20568, 20762, 20804, 20852, 20915, 20961, 21027, 21265, 21608, 22464, 22497, 22531,
+      22685, 22736, 22804, 22861
+    ]
   }
 ]
 
@@ -145,9 +160,9 @@ const hasCode = (contract: Released, code: Hex): boolean => {
 export const earlierRevisionOf = (name: ContractName, code: Hex): Released["revision"] | undefined =>
   released.find((contract) => contract.name === name && hasCode(contract, code))?.revision
 
-/** The creation code of a contract's earlier revision, if a transaction's data begins with that. */
-export const earlierCreation = (name: ContractName, data: Hex): Hex | undefined => {
-  for (const { creation } of released.filter((contract) => contract.name === name)) {
+/** The creation code of a contract's earlier revision from `least` on, if a transaction's data begins with that. */
+export const earlierCreation = (name: ContractName, data: Hex, least: number = 1): Hex | undefined => {
+  for (const { creation } of released.filter((contract) => contract.name === name && contract.revision >= least)) {
     const code = size(data) < creation.size ? "0x" : slice(data, 0, creation.size)
     if (sha256(code) === creation.sha256) return code
   }

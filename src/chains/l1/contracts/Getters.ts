@@ -114,6 +114,7 @@ export const stateUpdateGetters = (stateUpdate: Address) => {
     idleFallback: get("idleFallback"),
     turnLength: get("turnLength"),
     proofDeadline: get("proofDeadline"),
+    revision: { ...get("revision"), ifMissing: 1 },
     redundancyWindow: get("redundancyWindow", Number),
     /** The zero address if the system has no verifier, or the validators have switched it off. */
     verifierOf: (system: number) => get("verifierOf", toAddress, system)

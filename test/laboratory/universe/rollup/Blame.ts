@@ -9,7 +9,8 @@ import { blockTime, type World } from "./World.ts"
 const patience = 300
 
 /** These leave batches or signatures behind, which may take a revert to get rid of. */
-const lingers = ({ _tag, how }: Fault): boolean => ["Rollback", "Folder", "OtherFile", "Theft"].includes(_tag) || /^(forked|wrong)/.test(how)
+const lingers = ({ _tag, how }: Fault): boolean =>
+  ["Rollback", "Folder", "OtherFile", "Theft", "HeavyBlocks", "EarlyRevert"].includes(_tag) || /^(forked|wrong)/.test(how)
 
 /** The validators that have an alarm of their own, and those that `PostingStalled` sets apart from all sound ones. */
 const namedValidators = (alarms: ReadonlyArray<Alarm>, faulty: ReadonlySet<string>): ReadonlyArray<string> =>
@@ -27,6 +28,7 @@ const wordsFor = ({ _tag, parties }: Fault, poster: Party): RegExp | undefined =
     NoFinality: /final/,
     Rollback: /node is (forked|behind)/,
     Theft: /checkpoint|batch/,
+    HeavyBlocks: /finalized its revert/,
     HandOver: /join\.json/,
     OtherFile: /validator-\d\.old/
   }[_tag]

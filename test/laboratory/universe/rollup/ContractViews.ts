@@ -12,7 +12,8 @@ import {
 } from "viem"
 import * as Abi from "../../../../src/chains/l1/contracts/abi.ts"
 import { designations } from "../../../../src/domain/contracts/ProtocolParameters.ts"
-import { isLive } from "../../../../src/domain/contracts/Registry.ts"
+import { generationOf, isLive } from "../../../../src/domain/contracts/Registry.ts"
+import { idleClock, revertDueAt } from "../../../../src/domain/contracts/Turns.ts"
 import { toAddress, zeroAddress } from "../../../../src/domain/Hash.ts"
 import { successorDigest } from "../../../../src/domain/QuorumCertificate.ts"
 import { type ModelBlock, modelContracts } from "../../../../src/laboratory/ModelChain.ts"
@@ -39,6 +40,9 @@ const registryViews = (blocks: Blocks) => {
     pendingGovernor: () => zeroAddress,
     validatorSet: () => [registry.epoch, BigInt(registry.validators)],
     validatorKeys: () => concat(validatorsIn(blocks).publicKeys),
+    generation: () => generationOf(registry),
+    headId: () => registry.headId,
+    record: (id) => ({ ...registry.records.get(id), number: BigInt(registry.records.get(id).number) }),
     isLive: (id) => isLive(registry, id),
     stateUpdate: () => office.stateUpdate,
     successor: () => [office.named?.stateUpdate ?? zeroAddress, office.named?.dueAt ?? 0n],
@@ -55,6 +59,9 @@ const stateUpdateViews = (blocks: Blocks, address, successors) => {
   return {
     ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, () => value])),
     designation: () => designations.indexOf(parameters.designation),
+    revision: () => 5,
+    idleSince: () => idleClock(blocks.at(-1).state).since,
+    revertDueAt: () => revertDueAt(tip, parameters),
     claimed: () => [claimed.fees, claimed.gas],
     tip: () => [tip.hash, BigInt(tip.number)],
     verifierOf: (id) => own?.has(id) ? verifier : zeroAddress,

@@ -4,7 +4,7 @@
  */
 import { Effect, Result } from "effect"
 import { decodeFunctionData, getContractAddress, keccak256, numberToHex, parseTransaction } from "viem"
-import { checkpointRegistryAbi } from "../../../../src/chains/l1/contracts/abi.ts"
+import { checkpointRegistryAbi, stateUpdateAbi } from "../../../../src/chains/l1/contracts/abi.ts"
 import { decodeValidators } from "../../../../src/chains/l1/EventDecoder.ts"
 import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
 import { type Checkpoint, QuorumCertificate } from "../../../../src/domain/Checkpoint.ts"
@@ -17,7 +17,7 @@ import { simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
 import { compiledContracts } from "../../../../src/rollup/deploy/ConfiguredRollup.ts"
 import { createSuccessor } from "../../../../src/rollup/creation/Deploy.ts"
 import { answerCall, domainIn, validatorsIn, vault, verifier } from "./ContractViews.ts"
-import type { World } from "./World.ts"
+import { upgraded, type World } from "./World.ts"
 
 const build = Effect.runSync(Effect.cached(Effect.orDie(compiledContracts)))
 
@@ -68,7 +68,7 @@ export class DecisionL1 {
     return { contract: yield* createSuccessor(options, deploy), fromBlock }
   })
 
-  /** Executes a call of the registry, and returns the number of its block. */
+  /** Executes a call of the registry or the state update, and returns the number of its block. */
   readonly execute = Effect.fnUntraced(function*(this: DecisionL1, sender: string, data) {
     const { journal, l1 } = this.#world
     const blocks = yield* l1.blocks
@@ -85,7 +85,7 @@ export class DecisionL1 {
 
   /** Only state updates have code. So a review sees neither a Safe nor the vault's market rules. */
   #codeOf(address) {
-    const isStateUpdate = address === modelContracts.stateUpdate || this.#successors.has(address)
+    const isStateUpdate = [modelContracts.stateUpdate, upgraded].includes(address) || this.#successors.has(address)
     return Effect.map(build, ({ contracts }) => isStateUpdate ? contracts.StateUpdate.bytecode : "0x")
   }
 
@@ -97,7 +97,10 @@ export class DecisionL1 {
   }
 
   #eventOf(blocks, data) {
-    const { args, functionName } = decodeFunctionData({ abi: checkpointRegistryAbi, data })
+    const { args, functionName } = decodeFunctionData({ abi: [...checkpointRegistryAbi, ...stateUpdateAbi], data })
+    if (functionName === "announceEarlyRevert") {
+      return { _tag: "AnnounceEarlyRevert", tipNumber: Number(args[0]), generation: args[1], validUntil: args[2] }
+    }
     if (functionName === "installSuccessor") return { _tag: "InstallSuccessor" }
     const [validUntil, signers, signature] = args.slice(-3)
     const certificate = new QuorumCertificate({ signers, signature })

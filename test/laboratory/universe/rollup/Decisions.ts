@@ -12,6 +12,7 @@ import type { Checkpoint } from "../../../../src/domain/Checkpoint.ts"
 import { zeroAddress } from "../../../../src/domain/Hash.ts"
 import { provePossession, quorumOf } from "../../../../src/domain/QuorumCertificate.ts"
 import { decide } from "../../../../src/rollup/decisions/Decide.ts"
+import { draftRevert } from "../../../../src/rollup/decisions/EarlyRevert.ts"
 import { proposalOf, readRegistry } from "../../../../src/rollup/decisions/Progress.ts"
 import { Approval } from "../../../../src/rollup/decisions/Proposal.ts"
 import { draftSuccessor, draftSwitchOff } from "../../../../src/rollup/decisions/Propose.ts"
@@ -52,6 +53,11 @@ export class Decisions {
   /** `propose switch-off groth16`. */
   switchOff() {
     return this.#pass((rollup, registry) => draftSwitchOff(rollup, registry, "groth16"))
+  }
+
+  /** `propose revert --from-batch`. */
+  revert(from: number) {
+    return this.#pass((rollup, registry) => draftRevert(rollup, registry, from))
   }
 
   /** `propose upgrade --resume-at`. Returns the `decide` that installs the successor when it is due. */

@@ -2,6 +2,8 @@
 import { Effect, Ref, Result } from "effect"
 import { seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
 import { step } from "../../../../src/domain/contracts/Settlement.ts"
+import { generationOf } from "../../../../src/domain/contracts/Registry.ts"
+import { errorOf } from "../../../../src/laboratory/ModelExecution.ts"
 import { consensusAccount } from "../../../../src/laboratory/ModelConsensus.ts"
 import { eventsIn } from "../ChainChecks.ts"
 import { sleepUntil } from "../Faults.ts"
@@ -13,7 +15,7 @@ import { PosterParty } from "./PosterParty.ts"
 import type { Signatures } from "./Signatures.ts"
 import { steal } from "./Thief.ts"
 import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
-import { otherTerms, seats, type World } from "./World.ts"
+import { newKeys, otherTerms, seats, upgraded, type World } from "./World.ts"
 
 /** The decision is taken as given, so that it comes at the planned second. `Team.ts` makes real ones. */
 const handOver = ({ keyOf }: World) => (state, at) => {
@@ -21,6 +23,24 @@ const handOver = ({ keyOf }: World) => (state, at) => {
   const approved = { certificate: { signers: 0b111n }, signatureHolds: true, validUntil: at + 1n }
   const sender = state.registry.governor ?? consensusAccount
   return Result.getOrThrow(step(state, { _tag: "HandOver", sender, at, validators, ...approved }))
+}
+
+/** Amends L1 by a decision, unless the contracts refuse it at that moment. */
+const decide = ({ journal, l1 }: World, decisionIn) =>
+  l1.amend((state, at) => {
+    const approved = { certificate: { signers: 0b111n }, signatureHolds: true, validUntil: at }
+    const done = step(state, { sender: state.registry.governor ?? consensusAccount, at, ...approved, ...decisionIn(state) })
+    if (Result.isFailure(done)) journal.write("L1", `refuses the decision: ${errorOf(done.failure)}`)
+    return Result.getOrElse(done, () => ({ state, effects: [] }))
+  })
+
+const naming = (state) => {
+  const systems = new Map([...state.systems].map(([id, system]) => [id, { ...system, keys: newKeys }]))
+  return { _tag: "NameSuccessor", successor: { stateUpdate: upgraded, systems } }
+}
+
+const earlyRevert = ({ registry, tip }) => {
+  return { _tag: "AnnounceEarlyRevert", tipNumber: tip.number, generation: generationOf(registry) }
 }
 
 export const playFault = Effect.fnUntraced(function*(world: World, parties: ReadonlyArray<Party>, signatures: Signatures, fault: Fault) {
@@ -54,6 +74,12 @@ export const playFault = Effect.fnUntraced(function*(world: World, parties: Read
       return yield* steal(world, validators, fault)
     case "PaymentLimit":
       world.team.dailyPayments = BigInt(fault.milliEther) * 10n ** 15n
+      return yield* restart(parties.filter((party) => party instanceof PosterParty))
+    case "EarlyRevert":
+      return yield* decide(world, earlyRevert)
+    case "Upgrade":
+      world.team.install = upgraded
+      yield* decide(world, naming)
       return yield* restart(parties.filter((party) => party instanceof PosterParty))
     case "HandOver":
       yield* l1.amend(handOver(world))

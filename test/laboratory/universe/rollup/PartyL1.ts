@@ -60,6 +60,7 @@ export const openL1 = Effect.fnUntraced(function*(world: World, party: PartyName
     getters: {
       isCrossChecked: world.plan.providers > 1,
       stateAt: (block) => step("reading the registry's head", words.call(all, getters.stateAt(block), tagOf(block))),
+      officeAt: (block) => step("reading the decisions", words.call(all, getters.officeAt(block), tagOf(block))),
       validators: step("reading the validators", words.call(all, getters.validators)),
       numberOf: (id) => step("reading the registry's head", words.call(any, getters.numberOf(id))),
       fundRules: step("reading the settlement fund's rules", words.call(any, getters.fundRules))

@@ -62,6 +62,12 @@ export const Fault = Schema.Union([
     Theft: { ...lasting, ahead: between(1, 2_048), forges: Schema.optionalKey(Schema.Literals(forgeries)) },
     /** The team sets `l1.dailyPayments`, in thousandths of an ether. The fees of a batch are about half of one. */
     PaymentLimit: { at: lasting.at, milliEther: between(0, 1_000_000) },
+    /** No prover can prove a batch that has one of this time's blocks, and more gas than any single block. */
+    HeavyBlocks: lasting,
+    /** A decision names a successor with a new program, which these provers have. The posters install it. */
+    Upgrade: { at: lasting.at, parties: Schema.Array(Schema.Literals(proverNames)) },
+    /** The governor announces a revert, although the checkpoints may be sound (CP-7). */
+    EarlyRevert: { at: lasting.at },
     /** L1 gives the fourth seat to the fifth validator. Only at the end do the others get the new `join.json`. */
     HandOver: lasting
   })
@@ -88,6 +94,8 @@ export const RollupPlan = Schema.Struct({
   flags: Schema.Boolean,
   /** Whether a governor decides. Otherwise the validators do (CP-5). */
   governor: Schema.optionalKey(Schema.Boolean),
+  /** Whether the contracts, L1's finality and the provers take their real times. A revert then takes a day. */
+  realDelays: Schema.optionalKey(Schema.Boolean),
   /** `source.closeOnPause`. */
   closeOnPause: Schema.optionalKey(Schema.Boolean),
   traffic: Schema.optionalKey(Schema.Array(Schema.Struct({ ...lasting, how: Schema.Literals(rhythms) }))),

@@ -27,14 +27,15 @@ export class PosterParty extends Party {
     const join = world.joinOf(name)
     const registersOnly = name === "poster-2" && !world.plan.sharedAccount
     const { account, getters, l1 } = yield* openL1(world, name, simulatedAccount(registersOnly ? 2 : 1))
-    const { acceptedDebt, dailyPayments: daily } = world.team
+    const { acceptedDebt, dailyPayments: daily, install } = world.team
     const settings = {
       ...join.rollup,
       deployment: join,
       registersOnly,
       validatorKeys: join.validators.map(({ publicKey }) => publicKey),
       paymentBudget: daily === undefined ? undefined : { ...this.#payments, daily },
-      acceptedDebt
+      acceptedDebt,
+      install
     }
     const withdrawals = new Withdrawals(world, name)
     world.network.onOffer.set(name, (validator, offer) => withdrawals.hear(validator, offer))

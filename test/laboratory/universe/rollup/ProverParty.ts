@@ -1,12 +1,13 @@
 /** A whole node that reads its ledger from the validators. Its proofs are the model's. */
-import { Effect } from "effect"
+import { Context, Effect, Layer, Stream } from "effect"
 import { HttpClient } from "effect/http"
 import { LedgerSource } from "../../../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../../../src/chains/ledger/RemoteLedger.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../../../src/laboratory/ModelLedger.ts"
 import { makeOperator, type Operator } from "../../../../src/laboratory/Simulation.ts"
-import { ProvingFailed } from "../../../../src/proofs/ProofSystem.ts"
+import { layer as layerProofs, modelVerifyingKeys } from "../../../../src/laboratory/ModelProofs.ts"
+import { OtherSystems, ProofSystem, ProvingFailed } from "../../../../src/proofs/ProofSystem.ts"
 import { HintSigner } from "../../../../src/prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../../../src/prover/gossip/ProofGossip.ts"
 import { flagging, hintSignerOf } from "../Node.ts"
@@ -15,13 +16,17 @@ import { connectedL1 } from "../providers/ConnectedL1.ts"
 import { accountOf } from "../World.ts"
 import { Party } from "./Party.ts"
 import { connectionOf } from "./PartyL1.ts"
-import { type PartyName, proverNames } from "./Plan.ts"
-import type { World } from "./World.ts"
+import { faultsAt, type PartyName, proverNames } from "./Plan.ts"
+import { newKeys, type World } from "./World.ts"
 
 export class ProverParty extends Party {
   operator: Operator
   /** Of its key. */
   index: number
+  /** The successor's program, if its operator has added that. */
+  spare = []
+  /** The causes of the node's alarms. */
+  causes = []
   /** The header of each batch that it has proven, by its hash. */
   readonly proven = new Map()
 
@@ -33,6 +38,14 @@ export class ProverParty extends Party {
       if (reason !== undefined) return Effect.fail(new ProvingFailed({ subject: `batch ${witness.header.number}`, reason, retry: false }))
       return Effect.sync(() => party.proven.set(witness.header.hash, witness.header))
     }
+    const checking = (model) => ({ ...model, proveBlock: (witness, ...rest) => Effect.tap(model.proveBlock(witness, ...rest), () => execute(witness)) })
+    party.spare = yield* Effect.forEach(
+      faultsAt(world.plan, "Upgrade", name),
+      () =>
+        Effect.map(Layer.build(Layer.fresh(layerProofs({ seed: name, keysOf: () => newKeys }))), (built) => {
+          return { ...checking(Context.get(built, ProofSystem)), verifyingKeys: modelVerifyingKeys("groth16", newKeys) }
+        })
+    )
     party.operator = yield* makeOperator({
       name,
       account: accountOf(index),
@@ -40,8 +53,9 @@ export class ProverParty extends Party {
       ...options,
       ...world.plan.flags && { fees: { flagging } },
       provider: (model) => connectedL1(model, connectionOf(world, name)),
-      programs: (model) => ({ ...model, proveBlock: (witness, ...rest) => Effect.tap(model.proveBlock(witness, ...rest), () => execute(witness)) })
+      programs: checking
     }).pipe(
+      Effect.provideService(OtherSystems, party.spare),
       Effect.provideServiceEffect(LedgerSource, RemoteLedger.make(validators.map(({ url }) => url).join())),
       Effect.provideService(HttpClient.HttpClient, world.network.clientOf(name)),
       Effect.provideService(ModelChain, viewOf(world.l1)),
@@ -55,9 +69,12 @@ export class ProverParty extends Party {
   protected *launch() {
     const gossip = yield* this.world.gossip.join(this.name)
     yield* Effect.addFinalizer(() => this.operator.stop)
+    const note = (alarms) => Effect.sync(() => this.causes = alarms.map(({ cause }) => cause))
     yield* this.operator.start.pipe(
+      Effect.provideService(OtherSystems, this.spare),
       Effect.provideService(ProofGossip, gossip),
       Effect.provideService(HintSigner, hintSignerOf(this.index))
     )
+    yield* Effect.forkScoped(Stream.runForEach(this.operator.alarms.changes, note))
   }
 }

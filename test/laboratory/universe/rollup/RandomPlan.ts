@@ -9,7 +9,7 @@ import { type Fault, folderFiles, forgeries, joinFields, posterNames, proverName
 const faultyTime = 480
 
 /** How often each kind occurs, where a seed has it. */
-const weights: Readonly<Record<Fault["_tag"], number>> = {
+const weights: Readonly<Partial<Record<Fault["_tag"], number>>> = {
   Kill: 3,
   Provider: 4,
   Reorg: 3,
@@ -88,7 +88,19 @@ const isUnopposedLie = (lie: Fault, faults: ReadonlyArray<Fault>, providers: num
 
 /** After these, the rollup may need a revert or a restart, and both need a further block. */
 const needsBlocks = ({ _tag, how }: Fault): boolean => {
-  return ["Rollback", "Folder", "OtherFile", "Theft", "LateTerms"].includes(_tag) || /^(forked|wrong)/.test(how)
+  return ["Rollback", "Folder", "OtherFile", "Theft", "LateTerms", "HeavyBlocks", "EarlyRevert"].includes(_tag) || /^(forked|wrong)/.test(how)
+}
+
+/** The rollup's own changes have their own draws, so that they leave a seed's other faults as they are. */
+const randomChanges = (seed: number, { governor }: RollupPlan): ReadonlyArray<Fault> => {
+  const random = seededRandom("changes", seed)
+  const at = () => random.integer(faultyTime)
+  const prepared = pick(random, [proverNames, proverNames.slice(0, 1), proverNames.slice(1)])
+  return [
+    ...random.chance(1, 3) ? [{ _tag: "Upgrade", at: at(), parties: prepared }] : [],
+    ...random.chance(1, 4) ? [{ _tag: "HeavyBlocks", at: at(), lasts: 20 + random.integer(120) }] : [],
+    ...Array.makeBy(2, () => ({ _tag: "EarlyRevert", at: at() })).filter(() => governor && random.chance(1, 2))
+  ]
 }
 
 /** A quarter of the chains keep their pace. Most stalls end at about the time at which validators propose a cut. */
@@ -123,5 +135,6 @@ export const rollupPlanOf = (seed: number): RollupPlan => {
       .filter((fault) => !isRepeat(fault) && !isUnopposedLie(fault, faults, providers))
       .sort((one, other) => one.at - other.at)
   }
-  return { ...plan, ...randomTraffic(seed, plan) }
+  const changed = { ...plan, faults: [...plan.faults, ...randomChanges(seed, plan)].sort((one, other) => one.at - other.at) }
+  return { ...changed, ...randomTraffic(seed, changed) }
 }

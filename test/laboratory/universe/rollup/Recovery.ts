@@ -4,10 +4,11 @@ import { sumOf } from "../../../../src/domain/Amount.ts"
 import { eventsIn } from "../ChainChecks.ts"
 import { sleepUntil } from "../Faults.ts"
 import { endOf } from "../Plan.ts"
+import { faultsAt } from "./Plan.ts"
 import { feesPaidIn } from "./Signatures.ts"
 import type { Parties, Team } from "./Team.ts"
 import { settledHeight } from "./Waits.ts"
-import { finalityTime, headIn, proofDeadline, type World } from "./World.ts"
+import { finalityTime, headIn, proofDeadline, successionDelay, type World } from "./World.ts"
 
 /** The seconds within which all is well again. */
 const recoveryTime = 900
@@ -47,7 +48,8 @@ const openAfterSettling = Effect.fnUntraced(function*(blocks, { posters, source,
 export const expectRecovery = Effect.fnUntraced(function*(world: World, parties: Parties, team: Team) {
   const { journal, l1, plan, source } = world
   const { posters, provers } = parties
-  const end = Math.max(240, plan.endsAt ?? 0, ...[...plan.faults, ...plan.traffic ?? []].map(endOf))
+  const installed = faultsAt(plan, "Upgrade").map(({ at }) => at + successionDelay)
+  const end = Math.max(240, plan.endsAt ?? 0, ...installed, ...[...plan.faults, ...plan.traffic ?? []].map(endOf))
   // The chain carries out a rollback with its next block.
   yield* sleepUntil(world, end + 15)
   const faultsEnded = source.blocks.length - (source.hasEnded ? 1 : 0)
@@ -74,7 +76,8 @@ export const expectRecovery = Effect.fnUntraced(function*(world: World, parties:
     if (found.open.length === 0) return journal.write("END", "all is well")
     // A revert has taken most of its time when it is announced.
     const reverts = Math.min(eventsIn(blocks, "RevertAnnounced").length, 2)
-    const deadline = end + recoveryTime + reverts * revertTime + Math.min(team.begun, 4) * procedureTime
+    const usual = end + recoveryTime + reverts * revertTime + Math.min(team.begun, 4) * procedureTime
+    const deadline = plan.realDelays ? plan.faults[0].at + 2 * 3_600 : usual
     if (journal.now > deadline) return journal.violate(found.invariant, found.open.join("; "))
     yield* Effect.sleep("5 seconds")
   }

@@ -19,6 +19,9 @@ const burstTime = 90
 /** The gas of the blocks repeats. Now and then, a batch is full before its time. */
 export const usualGas = [0, 1, 2, 3, 4, 5, 6].map((step) => step * 1_600)
 
+/** The most gas that a prover manages in a batch with a heavy block. Each single block fits. */
+export const provableGas = 2 * Math.max(...usualGas)
+
 /** A pruned node keeps so many blocks. */
 const keptBlocks = 3
 
@@ -126,6 +129,10 @@ export class SourceChain {
       if (!this.#valid.has(hash)) return "a block is invalid"
       blocks.unshift(this.#valid.get(hash))
     }
+    const isHeavy = ({ timestamp }) => {
+      return faultsAt(this.#plan, "HeavyBlocks").some((fault) => isActive(fault, Number(timestamp - this.blocks[0].timestamp)))
+    }
+    if (blocks.some(isHeavy) && header.proverGasUsed > provableGas) return "the batch is too large"
     if (file?.sha256 !== sha256(witnessOf(blocks))) return "the witness lacks a trie node"
     if (header.stateRoot !== blocks.at(-1).stateRoot) return "the state root is wrong"
     return header.proverGasUsed === blocks.reduce((sum, { gas }) => sum + gas, 0n) ? undefined : "the gas is wrong"

@@ -131,6 +131,21 @@ test("a chain pauses, goes on and ends, and each block settles within the printe
   assert.match(log, /batch 1 ends early with block 4[^]*tip 1\n[^]*tip 4\n[^]*all is well/)
 })
 
+const heavy = { _tag: "HeavyBlocks", at: 130, lasts: 40 }
+
+test("a batch is too large: the team changes the terms, the governor reverts it, and no validator calls its node forked", async () => {
+  const log = await play({ faults: [heavy], governor: true })
+  assert.deepStrictEqual(proceduresIn(log), ["cut smaller batches", "revert early"])
+  assert.match(log, /EARLY REVERT[^]*: revert by …0001[^]*as soon as L1 has finalized its revert[^]*by the changed terms[^]*all is well/)
+  assert.notMatch(log, /forked|: announce by/)
+})
+
+test("the poster installs the successor when it is due, and a prepared prover goes on", async () => {
+  const log = await play({ faults: [{ _tag: "Upgrade", at: 20, parties: ["prover-2"] }] })
+  assert.match(log, /poster-1 .*will install the successor[^]*: install by …0001[^]*: update by[^]*all is well/)
+  assert.lengthOf(log.match(/: install by/g), 1)
+})
+
 test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))
 
 test("the chain goes on between a cut's signature and its checkpoint, and no prover raises an alarm", async () => {

@@ -3,11 +3,14 @@
  * `docs/rollup/recovery.md` and `decisions.md`. They begin when the plan's faults are over.
  */
 import { Effect } from "effect"
+import { revertDueAt } from "../../../../src/domain/contracts/Turns.ts"
+import { termsAt } from "../../../../src/domain/source/Terms.ts"
 import { eventsIn } from "../ChainChecks.ts"
 import { Decisions } from "./Decisions.ts"
 import { validatorsIn } from "./ContractViews.ts"
 import type { PosterParty } from "./PosterParty.ts"
 import type { ProverParty } from "./ProverParty.ts"
+import { provableGas } from "./SourceChain.ts"
 import type { Signatures } from "./Signatures.ts"
 import { copyFiles, type ValidatorParty } from "./ValidatorParty.ts"
 import { headIn, successionDelay, type World } from "./World.ts"
@@ -56,6 +59,8 @@ export class Team {
       "use another batches.db": () => this.#useAnotherFile(),
       "recover from stolen keys": (blocks) => this.#replaceKeys(blocks),
       "restart the ledger": (blocks) => this.#restartLedger(blocks),
+      "cut smaller batches": () => this.#cutSmaller(),
+      "revert early": (blocks) => this.#revertEarly(blocks),
       "accept the debt": () => this.#acceptDebt(),
       "raise the limit on payments": () => this.#raiseLimit()
     }
@@ -142,6 +147,35 @@ export class Team {
     yield* restart([...provers, ...this.#world.plan.market ? posters : []])
     yield* setFlag(undefined)
   })
+
+  /** The first batch that a prover's alarm calls too large. */
+  #tooLarge(): number | undefined {
+    const causes = this.#parties.provers.flatMap(({ causes }) => causes)
+    const failures = causes.filter(({ _tag, failure }) => _tag === "JobQuarantined" && failure.includes("too large"))
+    return failures.length === 0 ? undefined : Math.min(...failures.map(({ subject }) => Number(/\d+/.exec(subject))))
+  }
+
+  /** `terms change --block-gas --from-batch --replace`. */
+  #cutSmaller() {
+    const { changes, joinOf } = this.#world
+    const fromBatch = this.#tooLarge()
+    const terms = fromBatch && termsAt(joinOf("poster-1").rollup, changes, fromBatch)
+    if (!(terms?.blockGas > provableGas)) return Effect.undefined
+    return Effect.succeed(Effect.sync(() => changes.push({ ...terms, fromBatch, blockGas: provableGas })))
+  }
+
+  /** The governor acts when the next batch is too large, or when a quorum of the validators says that it is dropped. */
+  #revertEarly(blocks) {
+    const { state } = blocks.at(-1)
+    const messages = this.#validators.map(({ alarms }) => alarms.map(({ message }) => message).join())
+    const dropped = messages.flatMap((text) => /contradicts batch (\d+), which L1 has a checkpoint of/.exec(text)?.[1] ?? [])
+    const from = this.#tooLarge() === state.tip.number + 1 ? state.tip.number + 1 : Number(dropped[2])
+    const isOpen = state.tip.number < from && from <= headIn(blocks).number && revertDueAt(state.tip, state.parameters) === 0n
+    if (!this.#world.plan.governor || !isOpen) return Effect.undefined
+    // L1 may change between the team's steps, and the commands then say so.
+    const note = ({ message }) => Effect.sync(() => this.#world.journal.write("review", message))
+    return Effect.succeed(Effect.catchTag(this.#decisions.revert(from), ["DecisionRefused", "ProviderError"], note))
+  }
 
   #acceptDebt() {
     const { posters } = this.#parties

@@ -2,7 +2,7 @@
 import { Clock, Context, Duration, Effect, Layer } from "effect"
 import { genesisCheckpoint } from "../../../../src/domain/Checkpoint.ts"
 import { rulesOf } from "../../../../src/domain/contracts/MarketRules.ts"
-import { ProtocolParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
+import { defaultParameters, ProtocolParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { advanceFor, patienceFor } from "../../../../src/domain/fees/MarketSizing.ts"
 import { PriceRule, usualRule } from "../../../../src/domain/fees/ProverPrice.ts"
 import { genesisBatch } from "../../../../src/domain/source/Batch.ts"
@@ -23,6 +23,11 @@ import { SourceChain } from "./SourceChain.ts"
 /** L1 finalizes a block after so many seconds, which is more than any reorganisation takes back. */
 export const finalityTime = 240
 
+/** Ethereum's: two epochs. */
+const realFinalityTime = 768
+
+const finalityOf = ({ realDelays }: RollupPlan): number => realDelays ? realFinalityTime : finalityTime
+
 export const proofDeadline = 480
 
 /** It stands for seven days. */
@@ -40,6 +45,11 @@ export const otherTerms = { floor: 50n * 10n ** 9n, ceiling: 60n * 10n ** 9n, bl
 
 export const seats = { before: validatorNames.slice(0, 4), after: validatorNames.toSpliced(3, 1) }
 
+/** The program that an `Upgrade` brings. */
+export const newKeys = "new"
+
+export const upgraded = simulatedAccount(91)
+
 /** The registry's newest live checkpoint. */
 export const headIn = (blocks) => {
   const { headId } = blocks.at(-1).state.registry
@@ -56,12 +66,13 @@ const mistakes = {
   validators: (join) => ({ ...join, validators: join.validators.map((each, seat) => seat < 2 ? { ...each, url: `${each.url}.old` } : each) })
 }
 
-const joinFileOf = ({ checkpointInterval, closeOnPause, market }: RollupPlan, start, given?: ProtocolParameters) => {
+const joinFileOf = (plan: RollupPlan, start, given?: ProtocolParameters) => {
+  const { checkpointInterval, closeOnPause, market, realDelays } = plan
   // As `deploy` sets them.
   const patience = closeOnPause && market ? patienceFor(checkpointInterval, 1_000 * blockTime) : undefined
   const refund = patience && { updateInterval: patience / 1_000, signalIdle: patience / 1_000 + 120 }
   const usual = parametersOf({ blocksPerUpdate: checkpointInterval, ...market && { market: { assignedBlocks: false, ...refund } } })
-  const parameters = given ?? new ProtocolParameters({ ...usual, proofDeadline, successionDelay })
+  const parameters = given ?? (realDelays ? defaultParameters : new ProtocolParameters({ ...usual, proofDeadline, successionDelay }))
   const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
   const price = new PriceRule({ ...usualRule(20n * 10n ** 9n, blockGas, pace, false), demand: false })
   const { header } = genesisBatch(start, price.floor)
@@ -73,7 +84,7 @@ const joinFileOf = ({ checkpointInterval, closeOnPause, market }: RollupPlan, st
     genesis: root.id,
     rollup: { parameters, price, blockGas, blockTime: Duration.seconds(blockTime), checkpointInterval },
     settling: { blocksPerUpdate: checkpointInterval, maxBlocks: 16, ...patience && { patience: Duration.millis(patience) } },
-    source: { kind: "command", start, closeOnPause, signalDelay: Duration.seconds(finalityTime + 60) }
+    source: { kind: "command", start, closeOnPause, signalDelay: Duration.seconds(finalityOf(plan) + 60) }
   }
   return { join, root }
 }
@@ -108,8 +119,8 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
   /** The validators as the team has last told them. */
   const seated = () => faultsAt(plan, "HandOver").some((fault) => endOf(fault) <= journal.now) ? seats.after : seats.before
   const changes = []
-  /** What the team has set in `rollup.json`, and the first epoch with keys that no thief has. */
-  const team = { dailyPayments: undefined, acceptedDebt: undefined, safeFrom: undefined }
+  /** What the team has set for `post`, and the first epoch with keys that no thief has. */
+  const team = { dailyPayments: undefined, acceptedDebt: undefined, install: undefined, safeFrom: undefined }
   const keyOf = (name: PartyName, isNew = team.safeFrom !== undefined) =>
     validatorKeys(isNew ? "after the theft" : "universe", validatorNames.length)[validatorNames.indexOf(name)]
   const entriesOf = (names) => names.map((name) => ({ publicKey: keyOf(name).publicKey, url: `http://${name}` }))
@@ -133,7 +144,7 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
     joinOf: (party: PartyName) => active("OtherFile", party).reduce((file, { field }) => mistakes[field](file), { ...join, validators: entriesOf(seated()) }),
     /** L1's finalized block, among those that a client has. */
     finalIn: (blocks) => {
-      const second = Math.min(journal.now, ...active("NoFinality").map(({ at }) => at)) - finalityTime
+      const second = Math.min(journal.now, ...active("NoFinality").map(({ at }) => at)) - finalityOf(plan)
       return blocks.findLast(({ timestamp }) => timestamp <= start + second) ?? blocks[0]
     }
   }
