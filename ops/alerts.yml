@@ -64,7 +64,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A job has failed for good or too often, and the tip cannot pass its block without it."
-          description: "Fix what the failure names: the prover, or the ledger that served the witness. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`."
+          description: "Fix what the failure names: the prover, or the ledger that served the witness. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRoleFailing
         expr: "lignum_condition{code=\"RoleFailing\"} == 1"
@@ -456,7 +456,15 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
-          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain."
+          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumRevertNotFinal
+        expr: "lignum_condition{code=\"RevertNotFinal\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "L1 has reverted a batch that changed terms cut differently. The validator signs nothing until that is final."
+          description: "Wait: Ethereum finalizes a block in about 13 minutes. If it takes much longer, check the L1 provider."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceRestarted
         expr: "lignum_condition{code=\"SourceRestarted\"} == 1"
@@ -594,13 +602,21 @@ groups:
           summary: "Blocks have waited for an update for half of `idleFallback`. The alarm stays on during the turns."
           description: "Check that the ledger answers and that the price covers the provers' cost. Ask them what `lignum status` says."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumEarlyRevert
+        expr: "lignum_condition{code=\"EarlyRevert\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The governor has announced the revert of all unsettled checkpoints, without waiting for `proofDeadline`."
+          description: "If that is planned, keep `lignum post` running. If not, ask the governor's owners, and get a prover to settle."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRevertNear
         expr: "lignum_condition{code=\"RevertNear\"} == 1"
         labels:
           severity: blocking
         annotations:
           summary: "Half of the time from the first turn to `proofDeadline` has passed without an update, or a revert is announced."
-          description: "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock."
+          description: "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock. If the provers fail at the next batch, follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumVerifiersOff
         expr: "lignum_condition{code=\"VerifiersOff\"} == 1"
