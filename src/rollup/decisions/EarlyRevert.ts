@@ -64,13 +64,14 @@ export const progressOfRevert = (decision: EarlyRevert, { generation, revertDueA
 /** Why L1 would refuse the governor's call. */
 const obstacle = ({ governor }: Registry, unsettled: Unsettled, unit: string): string | undefined => {
   const { head, idleSince, proofDeadline, revertDueAt, revision, tip } = unsettled
+  const usual = idleSince === 0
+    ? ""
+    : `. A prover's node announces a revert after ${timeOf(idleSince + proofDeadline)}, unless an update comes first`
+  if (governor === zeroAddress) return `only a governor can revert early, and the rollup was deployed without one${usual}`
+  if (revision < firstRevision) return `the rollup's contracts have no early revert yet, and get it with the next upgrade${usual}`
   if (head <= tip) return `L1 has no checkpoint after the settled ${unit} ${tip}, so there is nothing to revert`
   if (idleSince === 0) return "every verifier is switched off, and L1 reverts nothing until an upgrade is installed"
-  if (revertDueAt !== 0) return `a revert is announced already, and is due at ${timeOf(revertDueAt)}`
-  const usual = `A prover's node announces the revert after ${timeOf(idleSince + proofDeadline)}, unless an update comes first`
-  if (governor === zeroAddress) return `only a governor can revert early, and the rollup was deployed without one. ${usual}`
-  if (revision >= firstRevision) return undefined
-  return `the rollup's state update is too old for an early revert, and gets it with the next upgrade. ${usual}`
+  return revertDueAt === 0 ? undefined : `a revert is announced already, and is due at ${timeOf(revertDueAt)}`
 }
 
 /**

@@ -107,7 +107,7 @@ describe("format 3", () => {
 
   stored("a Safe's pending hand-over seats a new validator", restoreRollup(3, "governed", "then"), function*(stage) {
     const early = yield* Effect.promise(() => lignumHere(["propose", "revert", "--config", stage.at("rollup.json"), "--out", stage.at("x.json")]))
-    expect(early.stderr).toContain("gets it with the next upgrade")
+    expect(early.stderr).toContain("get it with the next upgrade")
     yield* govern(stage, "hand-over.json")
     stage.setHeight(108)
     yield* validating(stage, "next.key", "next")

@@ -208,6 +208,7 @@ describe("deployment on a real chain", () => {
       "nameSender",
       "submitRedundant",
       "announceRevert",
+      "announceEarlyRevert",
       "revertUnproven",
       "takeOffice",
       "switchOff",
