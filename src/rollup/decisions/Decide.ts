@@ -14,7 +14,7 @@ import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
 import { revertCall } from "../posting/DueCalls.ts"
-import { readUnsettled, unitOf } from "./EarlyRevert.ts"
+import { nounOf, readUnsettled } from "./EarlyRevert.ts"
 import { executorOf } from "./GovernorReview.ts"
 import { type AnyDecision, Approval, type DecisionOf, type EarlyRevert, keysOf, refuse, timeOf } from "./Proposal.ts"
 import { type L1Step, nextJoinOf, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
@@ -102,7 +102,7 @@ const completeSuccession = Effect.fnUntraced(
 const completeRevert = Effect.fnUntraced(function*(rollup: RollupFiles & Sender, { generation, tip }: EarlyRevert): L1Step<void> {
   const registry = yield* readRegistry(rollup)
   const unsettled = yield* readUnsettled(registry)
-  const checkpoints = `the checkpoints after ${unitOf(rollup.deployment)} ${tip}`
+  const checkpoints = `the checkpoints after ${nounOf(rollup.deployment)} ${tip}`
   if (unsettled.generation === generation && registry.now <= unsettled.revertDueAt) {
     return yield* Effect.logInfo(
       `the revert is announced. After ${timeOf(unsettled.revertDueAt)}, \`lignum post\` or this command reverts ` +

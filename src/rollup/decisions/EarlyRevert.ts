@@ -7,6 +7,7 @@ import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import { readAt, readOne, registryGetters, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
 import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import { plannedWait } from "../../domain/source/PlannedWait.ts"
 import { spanText } from "../../domain/SpanText.ts"
@@ -49,7 +50,7 @@ export const readUnsettled = ({ address, blockNumber, inOffice }: Registry): Eff
   })
 
 /** What a checkpoint's number counts. */
-export const unitOf = ({ source }: Pick<JoinFile, "source">): string => source === undefined ? "block" : "batch"
+export const nounOf = ({ source }: Pick<JoinFile, "source">): string => unitOf(source !== undefined).one
 
 /** A revert counts as decided from its announcement on, until an update cancels it. */
 export const progressOfRevert = (decision: EarlyRevert, { generation, revertDueAt, tip }: Unsettled): Progress => {
@@ -84,7 +85,7 @@ const soundWarning = (
   now: number,
   firstUseless?: number
 ): string | undefined => {
-  const unit = unitOf(join)
+  const unit = nounOf(join)
   const advice = "Their update would cancel the revert, and you would have to propose it again"
   if (firstUseless !== undefined) {
     if (firstUseless === tip + 1) return undefined
@@ -105,7 +106,7 @@ export const draftRevert = Effect.fnUntraced(function*(
 ): Step<EarlyRevert> {
   const unsettled = yield* readUnsettled(registry)
   const { generation, head, tip } = unsettled
-  const unit = unitOf(deployment)
+  const unit = nounOf(deployment)
   if (firstUseless !== undefined && firstUseless <= tip) {
     return yield* refuse(
       `L1 has settled ${unit} ${firstUseless}, and no revert takes that back. If the chain has dropped it, ` +
@@ -125,7 +126,7 @@ export const draftRevert = Effect.fnUntraced(function*(
 export const describeRevert = Effect.fnUntraced(function*(join: Pick<JoinFile, "source">, registry: Registry): Step<ReadonlyArray<string>> {
   const unsettled = yield* readUnsettled(registry)
   const { head, idleSince, tip, turnLength } = unsettled
-  const unit = unitOf(join)
+  const unit = nounOf(join)
   const reason = obstacle(registry, unsettled, unit)
   if (reason !== undefined) return yield* refuse(reason)
   const { named, now } = registry

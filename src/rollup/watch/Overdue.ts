@@ -103,7 +103,7 @@ function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest
     }
   }
   for (const early of found.filter(({ _tag }) => _tag === "EarlyRevert")) {
-    yield { text: explainCondition(early), cure: cureOf(early) }
+    yield { text: "the governor has announced its revert", cure: cureOf(early) }
   }
   if (standing.reverts > 0 && standing.floor === standing.tip) {
     yield {
