@@ -24,8 +24,8 @@ export const WitnessParts = Context.Reference<FetchParts | undefined>("lignum/Wi
   defaultValue: () => undefined
 })
 
-/** Only the validators of an EVM chain serve parts. */
-const hasParts = ({ data }: LocalWitness): boolean => Predicate.hasProperty(data, "source") && data.source === "evm"
+/** Only the validators of a source serve parts. */
+const hasParts = ({ data }: LocalWitness): boolean => Predicate.hasProperty(data, "source")
 
 /** @param file where the command finds the parts */
 export const askWithParts = Effect.fnUntraced(function*(

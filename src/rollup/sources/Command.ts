@@ -2,9 +2,10 @@
  * Any other chain as the source, behind a program in any language. The program stays running, and
  * answers each line of JSON with one line (`docs/rollup/sources.md`).
  */
-import { Duration, Effect, FileSystem, Queue, RcRef, Schema, type Scope, Semaphore, Stream, Struct } from "effect"
+import { Duration, Effect, FileSystem, Option, Queue, RcRef, Schema, type Scope, Semaphore, Stream, Struct } from "effect"
 import { join } from "node:path"
-import { Bytes32 } from "../../domain/Hash.ts"
+import { keccak256 } from "viem/utils"
+import { Bytes32, HexBytes } from "../../domain/Hash.ts"
 import { Height, SourceBlock, type SourceRules } from "../../domain/source/SourceChain.ts"
 import { decodeDocument, documentOf } from "../../platform/config/ConfigurationFile.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
@@ -54,7 +55,9 @@ const converse = Effect.fnUntraced(function*(
     )
 })
 
-const Final = Schema.Struct({ height: Height })
+/** Any value but `true` means that the program has no parts, because an older program may use the name for its own ends. */
+const Final = Schema.Struct({ height: Height, parts: Schema.optionalKey(Schema.Unknown) })
+const Found = Schema.Struct({ part: Schema.NullOr(HexBytes) })
 const Written = Schema.Struct({ file: Schema.Boolean })
 
 /** An `inbox` that the rollup has not asked for is ignored like any unknown field, because it would change hashes. */
@@ -73,9 +76,24 @@ export const commandSource = Effect.fnUntraced(function*(
   const ask = yield* converse(command, limits, Duration.seconds(30))
   // A second process, so that a slow witness holds up no checkpoint.
   const askForWitness = yield* converse(command, limits, Duration.hours(1))
+  // A third, because strangers ask for parts.
+  const askForPart = yield* converse(command, limits, Duration.seconds(30))
+  let hasParts: boolean | undefined
+  const finalHeight = Effect.map(ask(Final, { request: "final" }), ({ height, parts }) => {
+    hasParts = parts === true
+    return height
+  })
   const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
   return {
-    finalHeight: Effect.map(ask(Final, { request: "final" }), ({ height }) => height),
+    finalHeight,
+    part: Effect.fnUntraced(function*(hash) {
+      if (hasParts === undefined) yield* finalHeight
+      // A program may take an unknown request for another one, or end on it.
+      if (!hasParts) return yield* down(`the command serves no parts: its answer to "final" lacks "parts": true`)
+      const { part } = yield* askForPart(Found, { request: "part", hash })
+      // Strangers choose the key, so this check also keeps the other entries of the node's database private.
+      return Option.filter(Option.fromNullOr(part), (found) => keccak256(found) === hash)
+    }),
     block: (height) => ask(blockAt(height, inbox), { request: "block", height }),
     witness: (blocks) =>
       Stream.unwrap(Effect.gen(function*() {

@@ -27,7 +27,7 @@ it.live("a command gets all that it misses, round after round, and nothing with 
   Effect.gen(function*() {
     const given = []
     const stages = new Set()
-    const answer = yield* prove({ source: "evm" }, (known) => {
+    const answer = yield* prove({ source: "command" }, (known) => {
       given.push(known)
       return known.length < 250 ? { missing: hashes.slice(known.length, known.length + 200) } : { done: true }
     }, ({ stage }) => Effect.sync(() => stages.add(stage)))

@@ -1,0 +1,40 @@
+// @module-tag realtime
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
+import { assert, it } from "@effect/vitest"
+import { Effect, Option } from "effect"
+import { keccak256 } from "viem/utils"
+import { openSource } from "../../../src/rollup/sources/openSource.ts"
+
+const live = (name, test) => it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer)))
+
+const part = "0xc0ffee"
+const hash = keccak256(part)
+
+/** A program with this answer to `final`, which runs `otherwise` for any other request. */
+const sourceWith = (final, otherwise) => {
+  const cases = `*final*) echo '${JSON.stringify(final)}';; *) ${otherwise};;`
+  return openSource({ kind: "command" }, `while read line; do case $line in ${cases} esac; done`)
+}
+
+live("a program that offers parts serves those that have the wanted hash", function*() {
+  const answering = (found) => sourceWith({ height: 1, parts: true }, `echo '${JSON.stringify({ part: found })}'`)
+  const source = yield* answering(part)
+  assert.deepStrictEqual(yield* source.part(hash), Option.some(part))
+  assert.deepStrictEqual(yield* source.part(keccak256("0x")), Option.none())
+  assert.deepStrictEqual(yield* (yield* answering(null)).part(hash), Option.none())
+})
+
+live("a program that offers no parts never gets the request", function*() {
+  for (const parts of [undefined, 3]) {
+    const source = yield* sourceWith({ height: 1, parts }, "exit 1")
+    assert.include((yield* Effect.flip(source.part(hash))).reason, `lacks "parts": true`)
+    assert.strictEqual(yield* source.finalHeight, 1)
+  }
+})
+
+live("a lookup that hangs holds up no other request", function*() {
+  const source = yield* sourceWith({ height: 1, parts: true }, "read never")
+  yield* source.finalHeight
+  yield* Effect.forkScoped(source.part(hash), { startImmediately: true })
+  assert.strictEqual(yield* source.finalHeight, 1)
+})
