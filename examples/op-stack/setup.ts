@@ -2,25 +2,22 @@
  * What `deploy.ts` and `propose.ts` share: the files `games.json` and `join.json`, and an account on L1.
  */
 import { Duration, Effect, Schema } from "effect"
+import { Address } from "lignum/domain"
+import { FiniteDuration, HttpUrl, readConfigurationFile } from "lignum/rollup"
 import { readFile } from "node:fs/promises"
-import { BaseError, ContractFunctionRevertedError, createWalletClient, type Hex, http, isAddress, publicActions } from "viem"
+import { BaseError, ContractFunctionRevertedError, createWalletClient, type Hex, http, publicActions } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 
-const Address = Schema.TemplateLiteral(["0x", Schema.String]).check(
-  Schema.makeFilter((text) => isAddress(text) || "an address, in lower case or with its checksum")
-)
-const Url = Schema.String.check(Schema.makeFilter((url) => /^https?:\/\/./.test(url) || "an HTTP address"))
-
 const GamesFile = Schema.Struct({
-  l1: Url,
+  l1: HttpUrl,
   /** The chain's execution node. */
-  l2: Url,
+  l2: HttpUrl,
   keyFile: Schema.String,
   portal: Address,
   /** Optimism numbers its own types from 0, and portals and wallets treat some of them differently. */
   gameType: Schema.Int.check(Schema.isBetween({ minimum: 256, maximum: 2 ** 32 - 1 })),
   /** The pause after a game. */
-  every: Schema.DurationFromString.check(
+  every: FiniteDuration.check(
     Schema.makeFilter((pause) => Duration.toSeconds(pause) >= 1 || "at least a second")
   )
 })
@@ -28,7 +25,7 @@ const GamesFile = Schema.Struct({
 const JoinFile = Schema.Struct({
   registry: Address,
   source: Schema.Struct({ inbox: Schema.optionalKey(Schema.Boolean) }),
-  validators: Schema.Array(Schema.Struct({ url: Url }))
+  validators: Schema.Array(Schema.Struct({ url: HttpUrl }))
 })
 
 /** viem's full message has the provider's URL, which often contains a secret. */
@@ -50,8 +47,7 @@ const parseKey = (text: string): Hex => {
 }
 
 export const readSetup = Effect.gen(function*() {
-  const strictly = { onExcessProperty: "error" } as const
-  const games = yield* readAs("games.json", Schema.decodeSync(Schema.fromJsonString(GamesFile), strictly))
+  const games = yield* readConfigurationFile(GamesFile, "games.json")
   const join = yield* readAs("join.json", Schema.decodeSync(Schema.fromJsonString(JoinFile)))
   if (!join.source.inbox) {
     return yield* Effect.fail(new Error("this rollup's headers name no L1 block. Deploy one with `source.inbox`"))

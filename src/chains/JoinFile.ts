@@ -15,6 +15,8 @@ import { ConfigurationUnusable, decodeDocument, readDocument, writeJson } from "
 import { Mebibytes } from "../platform/config/TypedValues.ts"
 import { Deployment } from "./l1/contracts/Deployment.ts"
 import { urlsOf } from "./l1/Providers.ts"
+import { urlCause } from "../domain/HostAndPort.ts"
+import { PeerText } from "./PeerText.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 const amount = Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n))
@@ -36,13 +38,17 @@ export const RollupConfig = Schema.Struct({
 })
 export type RollupConfig = typeof RollupConfig.Type
 
-export const HttpUrl = Schema.String.annotate({ expected: "an address like http://127.0.0.1:8545" }).check(
-  Schema.makeFilter((text: string) => (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8545")
-)
+const urlForm = "an address like http://127.0.0.1:8545"
+
+const checkUrl = (text: string): true | string => {
+  return (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || urlForm + urlCause(text)
+}
+
+export const HttpUrl = Schema.String.annotate({ expected: urlForm, typedAs: "url" }).check(Schema.makeFilter(checkUrl))
 
 /** A text with commas may pass for one URL, although a later one in it is none. */
-export const UrlsText = Schema.String.check(
-  Schema.makeFilter((text: string) => urlsOf(text).every(Schema.is(HttpUrl)) || "an address like http://127.0.0.1:8545")
+export const UrlsText = Schema.String.annotate({ typedAs: "url" }).check(
+  Schema.makeFilter((text: string) => urlsOf(text).map(checkUrl).find((verdict) => verdict !== true) ?? true)
 )
 
 /** One URL or a list. Programs get a list as one text, with commas between the URLs. */
@@ -90,7 +96,7 @@ export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
   /** Absent if each prover has a ledger of its own. */
   ledger: Schema.optionalKey(LedgerConfig),
   /** Multiaddresses of provers to connect to first. */
-  bootstrap: defaulting(Schema.Array(Schema.String), []),
+  bootstrap: defaulting(Schema.Array(PeerText), []),
   /** Settings that suit this L1. Only a development chain has a URL for all provers. */
   l1: Schema.Struct({
     url: Schema.optionalKey(HttpUrl),

@@ -15,6 +15,7 @@ import { toStderr } from "./log.ts"
 import { SourceRules } from "../domain/source/SourceChain.ts"
 import { ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
 import * as Shared from "./sharedFlags.ts"
+import { warnOfVariables } from "./ignoredVariables.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
 const whole = (name: string, description: string, fallback: number, maximum: number) =>
@@ -186,6 +187,7 @@ export const devnet = Command.make(
   "devnet",
   flags,
   Effect.fnUntraced(function*(given) {
+    yield* warnOfVariables("devnet", [])
     const systems = given.proofSystems.length > 0 ? given.proofSystems : defaultDevnet.proofSystems
     if (systems.includes("groth16")) yield* readKeyFolder(given.keys)
     if (Option.isSome(given.source)) return yield* rehearseChain(given.source.value, given)

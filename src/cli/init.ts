@@ -25,6 +25,7 @@ import { Multiaddress } from "../chains/Multiaddress.ts"
 import { expectNew, writeFiles } from "./init/newFiles.ts"
 import { urlList } from "./urlFlags.ts"
 import * as Shared from "./sharedFlags.ts"
+import { typedFlag } from "./typedFlag.ts"
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> => {
   return flag.pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
@@ -56,8 +57,8 @@ const flags = {
     Flag.atLeast(0)
   ),
   gossipListen: optional(
-    Flag.withSchema(Flag.String("gossip-listen"), Multiaddress),
-    "Let other provers dial this address, like /ip4/0.0.0.0/tcp/9000"
+    typedFlag("gossip-listen", Multiaddress),
+    "Let other provers dial this address, like 0.0.0.0:9000"
   ),
   provingCost: optional(amount("proving-cost"), "Your cost for each prover gas, like \"2 gwei\", for flags on L1"),
   highestBaseFee: optional(

@@ -3,6 +3,7 @@
  * which is loaded on demand. The nouns' descriptions are here, so that `lignum --help` needs none of those files.
  */
 import { Command } from "effect/cli"
+import { urlVariables, warnOfVariables } from "./ignoredVariables.ts"
 
 type Subcommand = Command.Command<any, never, {}, unknown, Command.Environment>
 type Load = () => Promise<Subcommand>
@@ -201,6 +202,19 @@ const loadNoun = async (name: string, noun: Noun, nextWord = ""): Promise<Subcom
   return Command.make(name).pipe(Command.withSubcommands(await Promise.all(verbs.map((load) => load()))))
 }
 
+/**
+ * A prover's commands read all variables of a node's configuration. `validator run` and the other servers warn by
+ * themselves, in the format of their log.
+ */
+const warnsItself = (name: string, verb: string | undefined): boolean =>
+  (Object.hasOwn(proving, name) && name !== "crs") || ["devnet", "post", "watch"].includes(name) ||
+  (name === "validator" && verb === "run")
+
+const warningOfVariables = (command: Subcommand, verb: string | undefined): Subcommand => {
+  if (warnsItself(command.name, verb)) return command
+  return Command.provideEffectDiscard(command, warnOfVariables(command.name, urlVariables))
+}
+
 /** Shell completion and the wizard offer the flags of all commands. */
 const needsAllNouns = (word: string): boolean => /^--(completions|wizard)\b/.test(word)
 
@@ -209,7 +223,8 @@ export const lignum = async (words: ReadonlyArray<string>): Promise<Subcommand> 
   const position = words.findIndex((word) => Object.hasOwn(nouns, word))
   const commandOf = async (name: string, noun: Noun): Promise<Subcommand> => {
     if (words.some(needsAllNouns)) return loadNoun(name, noun)
-    return name === words[position] ? loadNoun(name, noun, words[position + 1]) : Command.make(name)
+    if (name !== words[position]) return Command.make(name)
+    return warningOfVariables(await loadNoun(name, noun, words[position + 1]), words[position + 1])
   }
   const described = async ([name, noun]: readonly [string, Noun]): Promise<Subcommand> => {
     return Command.withDescription(await commandOf(name, noun), noun.description)

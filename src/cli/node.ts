@@ -20,6 +20,7 @@ import { asFields, isJoining, type Joining, joining, settingsOf } from "./joinin
 import { withServerLog } from "./log.ts"
 import { endAtSecondSignal } from "./signals.ts"
 import * as Shared from "./sharedFlags.ts"
+import { setVariables, warnOfIgnored } from "./ignoredVariables.ts"
 
 /** Time limit for stopping after the parent process is gone, in milliseconds. No one else would kill a node that hangs. */
 const orphanTimeout = 10_000
@@ -60,6 +61,7 @@ const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configur
     if (Option.isSome(config) || Object.values(others).some(Option.isSome)) {
       return yield* new HostUnfit({ reason: "a host that joins an operator takes its configuration from there: omit --config and its fields" })
     }
+    yield* warnOfIgnored("a host that joins", setVariables(), "it takes its settings from the database and from its flags")
     const settings = yield* settingsOf({ ...host, data })
     yield* boundStop(settings.drainWithin)
     const { joinOperator } = yield* load(() => import("../prover/cluster/OperatorHost.ts"))
@@ -67,6 +69,8 @@ const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configur
   }
   const own = { config, fields: yield* withHostFlags(fields, asFields(flags)) }
   const told = yield* readConfiguration(own)
+  const ofOthers = setVariables().filter((name) => /^LIGNUM_(NODE|RPC|SOURCE)_URL/.test(name))
+  yield* warnOfIgnored("`lignum node`", ofOthers, "only other commands have that setting")
   const { startNode } = yield* load(() => import("../prover/Node.ts"))
   if (told.cluster !== undefined) yield* boundStop(told.cluster.drainWithin)
   return yield* nameConfiguration(own)(startNode(told))

@@ -11,6 +11,18 @@ import { withServerLog } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
 import * as Shared from "./sharedFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
+import { variablesBeside, warnOfIgnored } from "./ignoredVariables.ts"
+import { readDocument } from "../platform/config/ConfigurationFile.ts"
+import { valueAt } from "../platform/config/ConfigurationFields.ts"
+import { statedIn } from "../rollup/config/readRollupFile.ts"
+
+/** The variable only stands in for a missing `l1.url`. */
+const warnOfUnread = Effect.fnUntraced(function*(config: string) {
+  const document = yield* Effect.option(readDocument(config))
+  const statesUrl = Option.exists(document, (each) => valueAt(statedIn(each), "l1.url") !== undefined)
+  const ignored = variablesBeside(statesUrl ? [] : ["LIGNUM_L1_URL"])
+  yield* warnOfIgnored("`lignum post`", ignored, `it takes its settings from ${config} and from its flags`)
+})
 
 export const post = Command.make(
   "post",
@@ -34,6 +46,7 @@ export const post = Command.make(
   },
   Effect.fn(function*({ config, host, json, port, ...options }) {
     yield* Effect.gen(function*() {
+      yield* warnOfUnread(config)
       const { hasSource, url, view } = yield* postRollup(config, { host, port }, options)
       yield* Effect.logInfo(`${hasSource ? "shows the rollup" : "answers the sequencer"} at ${url}`)
       yield* view.changes.pipe(

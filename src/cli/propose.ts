@@ -31,8 +31,7 @@ const output = {
 }
 
 const blockFlag = (name: string, description: string): Flag.Flag<number | undefined> =>
-  Flag.Int(name).pipe(
-    Flag.withSchema(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))),
+  typedFlag(name, Schema.Natural).pipe(
     Flag.withDescription(description),
     Flag.withDefault(undefined)
   )

@@ -13,10 +13,7 @@ import { quoteVariable } from "../chains/UrlsVariable.ts"
 import { required } from "./urlFlags.ts"
 import { printLines } from "./output.ts"
 import * as Shared from "./sharedFlags.ts"
-
-const isWebAddress = Schema.makeFilter((text: string) =>
-  (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) || "an address like http://127.0.0.1:8645"
-)
+import { HttpUrl } from "../chains/JoinFile.ts"
 
 /** A whole number from 0 to `maximum`, which may exceed 53 bits. */
 const amount = (maximum: bigint) => Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 0n, maximum }))
@@ -64,8 +61,7 @@ const lines = ({ block, maxProverFee, parts, price, priceBound, proverGas, total
 export const quote = Command.make(
   "quote",
   {
-    rpc: Flag.String("rpc").pipe(
-      Flag.withSchema(Schema.String.check(isWebAddress)),
+    rpc: typedFlag("rpc", HttpUrl).pipe(
       Flag.withDescription("URL of a running node, as `devnet --rpc-port` prints it"),
       Flag.withDefault(undefined),
       (flag) => required(flag, quoteVariable, "--rpc, or set LIGNUM_RPC_URL")
@@ -78,7 +74,7 @@ export const quote = Command.make(
       Flag.withDescription("Number of blocks for which the signed cap must suffice (default 10)"),
       Flag.withDefault(10)
     ),
-    overdue: typedFlag("overdue", amount((1n << 64n) - 1n)).pipe(
+    overdue: typedFlag("overdue", amount((1n << 64n) - 1n).pipe(Schema.annotateEncoded({ typedAs: "gas" }))).pipe(
       Flag.withDescription("Highest overdue prover gas to allow for (default: any backlog)"),
       Flag.optional
     ),

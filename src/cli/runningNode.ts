@@ -12,6 +12,7 @@ import { apiFile } from "../prover/node/NodeFiles.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
 import { type Configuration, configuration, fileOf, readConfigurationSources } from "./configuration.ts"
 import { hasCode, reasonOf } from "../platform/errors/SystemFault.ts"
+import { typedFlag } from "./typedFlag.ts"
 
 const usualApi = ApiConfig.make({})
 const usualPort = String(usualApi.port)
@@ -20,8 +21,7 @@ const usualUrl = `http://${usualApi.host}:${usualPort}`
 /** Flags that select a running node. */
 export const runningNode = {
   ...configuration,
-  url: Flag.String("url").pipe(
-    Flag.withSchema(HttpUrl),
+  url: typedFlag("url", HttpUrl).pipe(
     Flag.withDescription(`Ask the node at this address (default ${usualUrl})`),
     Flag.optional
   )

@@ -3,6 +3,7 @@
  * name that a release had for the same flag. A command adds those that mean something else in another command.
  */
 import { Flag } from "effect/cli"
+import { withScheme } from "../domain/HostAndPort.ts"
 
 type Text = Flag.Flag<string>
 
@@ -21,9 +22,9 @@ export const join: Text = text("join").pipe(Flag.withDescription("The rollup's j
 export const data: Text = text("data")
 export const out: Text = text("out", "output")
 
-export const l1: Text = text("l1", "l1-url")
-export const ledger: Text = text("ledger", "ledger-url")
-export const source: Text = text("source")
+export const l1: Text = Flag.map(text("l1", "l1-url"), withScheme)
+export const ledger: Text = Flag.map(text("ledger", "ledger-url"), withScheme)
+export const source: Text = Flag.map(text("source"), withScheme)
 export const finality: Text = text("finality")
 export const price: Text = text("price", "floor")
 

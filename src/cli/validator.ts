@@ -16,6 +16,7 @@ import { typedFlag } from "./typedFlag.ts"
 import { withServerLog } from "./log.ts"
 import { rollupFile } from "./rollupFile.ts"
 import * as Shared from "./sharedFlags.ts"
+import { warnOfVariables } from "./ignoredVariables.ts"
 
 const create = Command.make(
   "create",
@@ -76,6 +77,7 @@ const run = Command.make(
   },
   ({ host, json, keyFile, port, ...options }) =>
     Effect.gen(function*() {
+      yield* warnOfVariables("validator run", ["LIGNUM_L1_URL", "LIGNUM_SOURCE_URL"])
       const { startValidator } = yield* Effect.promise(() => import("../rollup/validator/StartValidator.ts"))
       const url = yield* startValidator({ ...options, keyFile: Option.getOrUndefined(keyFile), listen: { host, port } })
       yield* Effect.logInfo(`serves the ledger at ${url}${Option.isSome(keyFile) ? "" : ", as a mirror without a key"}`)

@@ -24,6 +24,7 @@ import { typedFlag } from "./typedFlag.ts"
 import { fitted, watchLines } from "./watchLines.ts"
 import * as Shared from "./sharedFlags.ts"
 import { CurrentSpeaker } from "../platform/telemetry/Speaker.ts"
+import { warnOfVariables } from "./ignoredVariables.ts"
 
 class CannotWatch extends Schema.TaggedError<CannotWatch>()("CannotWatch", { message: Schema.String }) {}
 
@@ -80,6 +81,7 @@ export const watch = Command.make(
     if (Option.isNone(port) && (Option.isSome(given.host) || hostNames.length > 0)) {
       return yield* new CannotWatch({ message: "--host and --host-name are for the page: add --port." })
     }
+    yield* warnOfVariables("watch", ["LIGNUM_L1_URL"])
     const file = yield* readJoinFile(given.join)
     const join = Option.isSome(account) ? new JoinFile({ ...file, payer: account.value }) : file
     const url = l1 ?? (yield* l1Variable) ?? join.l1.url

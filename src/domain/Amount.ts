@@ -3,8 +3,9 @@
  */
 import { Schema } from "effect"
 
-/** In a configuration, people may type such an amount with a unit. */
+/** In a configuration, people may type such amounts with a unit. */
 const InWei = Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "wei" }))
+const InGas = Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "gas" }))
 
 const amount = (bits: number, decimal = Schema.BigIntFromString) =>
   decimal.check(
@@ -17,7 +18,7 @@ export const Wei = amount(96, InWei).pipe(Schema.brand("Wei"))
 export type Wei = typeof Wei.Type
 
 /** Proving effort by the published schedule (FM-1), below 2^64. */
-export const ProverGas = amount(64).pipe(Schema.brand("ProverGas"))
+export const ProverGas = amount(64, InGas).pipe(Schema.brand("ProverGas"))
 export type ProverGas = typeof ProverGas.Type
 
 /** Price of proving in wei per unit of prover gas, below 2^64. */

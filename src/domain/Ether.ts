@@ -21,9 +21,9 @@ export const parseAmount = (text: string, usualUnit?: "wei"): Result.Result<bigi
   const wei = parseDecimal(typed.slice(0, typed.length - (unit?.length ?? 0)), decimalsOfUnit.get(unit ?? "wei")!)
   const noUnit = `${amountForm}: the unit is missing`
   // "1.0" is hardly meant as wei.
-  const hasUnit = unit !== undefined || (usualUnit !== undefined && !/\.\d+$/.test(typed))
+  const hasUnit = unit !== undefined || (usualUnit !== undefined && !/\.\d+$|^\d+,\d+$/.test(typed))
   if (Result.isSuccess(wei)) return hasUnit || wei.success === 0n ? Result.succeed(wei.success) : Result.fail(noUnit)
-  if (wei.failure !== "tooFine") return Result.fail(amountForm + decimalCauses[wei.failure])
+  if (wei.failure !== "tooFine" && wei.failure !== "point") return Result.fail(amountForm + decimalCauses[wei.failure])
   return Result.fail(unit === undefined ? noUnit : `${amountForm}: it must be a whole number of wei`)
 }
 

@@ -1,12 +1,15 @@
 /**
  * `lignum/rollup`: what a rollup's consensus does so that provers prove and settle its blocks. The devnet is built on the same modules.
  */
+export { HttpUrl } from "../chains/JoinFile.ts"
 export { budgetInFile, type GasBudget } from "../chains/l1/account/GasBudget.ts"
 export { fillReserve, fillSettlementFund, leaveRegistry, type PaidContracts, registerProver, withdrawBond } from "../chains/l1/account/Registration.ts"
 export { buildContracts, compileContract } from "../chains/l1/contracts/ContractBuild.ts"
 export { Deployment, readDeployment, writeDeployment } from "../chains/l1/contracts/Deployment.ts"
 export { RollupView } from "../chains/l1/RollupView.ts"
 export { LedgerSource, LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
+export { FiniteDuration } from "../domain/FiniteDuration.ts"
+export { ConfigurationUnusable, readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
 export { runMain } from "../platform/process/RunMain.ts"
 export { type DeployedRollup, readDeployedRollup } from "./config/DeployedRollup.ts"
 export { deploy, type DeployOptions, deploySuccessor, type SuccessorOptions } from "./creation/Deploy.ts"

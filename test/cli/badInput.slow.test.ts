@@ -106,7 +106,7 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
     const nobody = ["quote", "--rpc", "http://127.0.0.1:9", "--prover-gas", "16000"]
     assertPlainRefusal(await lignumHere(nobody), /no lignum node answers at http:\/\/127\.0\.0\.1:9 /, /lignum devnet --rpc-port/)
     assertPlainRefusal(await lignumHere(["quote", "--prover-gas", "16000"]), /--rpc/)
-    assertPlainRefusal(await lignumHere(["quote", "--rpc", "127.0.0.1:9", "--prover-gas", "16000"]), /--rpc/, /http:\/\/127\.0\.0\.1:\d+/)
+    assertPlainRefusal(await lignumHere(["quote", "--rpc", "ws://127.0.0.1:9", "--prover-gas", "16000"]), /--rpc/, /http:\/\/127\.0\.0\.1:\d+/)
     assertPlainRefusal(await lignumHere([...nobody, "--blocks", "0"]), /--blocks/)
     assertPlainRefusal(await lignumHere([...nobody, "--highest-signal", "1"]), /--highest-signal/)
   })

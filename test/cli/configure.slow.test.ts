@@ -31,7 +31,7 @@ it.live("a wrong or missing answer gets its reason, and leaves no file", () =>
       [`--l1 ${l1}`, /no terminal to ask in, so add --source .*, and --price/],
       [`--price 1gwei --l1 ${l1} --source ${l1}`, /the source is L1 itself/],
       [`--price 1gwei --l1 ${l1},${chain} --source ${chain}`, /chains 31337 and 7/],
-      [`${sound} --first-peer prover.example:9000`, /--first-peer.*multiaddress/],
+      [`${sound} --first-peer prover.example`, /--first-peer.*the port is missing/],
       [`${sound} --first-peer /ip4/0.0.0.0/tcp/9000`, /--first-peer.*other provers can dial/],
       [`${sound} --worker-cost 0.001ETH`, /--worker-cost derives the price, and --price states it/],
       [`--worker-cost 0ETH --l1 ${l1} --source ${chain}`, /--worker-cost.*more than 0/],
@@ -83,16 +83,16 @@ it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out,
   Effect.gen(function*() {
     const { chain, command, folder, l1 } = yield* team
     const answers = {
-      "URL of a node": `${chain.replace("http://", "")}\r`,
-      "Expected an address": `${"\x7f".repeat(chain.length)}${chain}\r`,
-      "Gas of its verifier": "300000\r",
+      "URL of your L2 node": `${chain.replace("http://", "ws://")}\r`,
+      "Expected an address": `${"\x7f".repeat(chain.length)}${chain.replace("http://", "")}\r`,
+      "Gas of its verifier": "300k\r",
       "What you pay": "\r",
       "what a worker costs an hour": "0.001 ETH\r",
       "Longest wait": "\r",
       "Highest base fee": "\r",
-      "Your own prover": "/dns4/prover.example/tcp/9000\r",
+      "Your own prover": "prover.example:9000\r",
       "Address of the Safe": "none\r",
-      "The most that you pay": "2 ETH\r",
+      "The most that you pay": `"2 ETH"\r`,
       "Will strangers prove": "yes\r",
       // anvil has no witnesses.
       "in spite of the warnings": "y"

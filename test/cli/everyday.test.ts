@@ -63,7 +63,7 @@ describe("lignum", () => {
 
   it("explains a flag's value in plain words", async () => {
     const said = async (...words) => (await lignumHere(words)).stderr.split("\n")[0]
-    expect(await said("quote", "--rpc", "http://127.0.0.1:9", "--prover-gas", "1,5")).toMatch(/--prover-gas: "1,5"\. Expected a whole number.*comma/)
+    expect(await said("quote", "--rpc", "http://127.0.0.1:9", "--prover-gas", "1,5")).toMatch(/--prover-gas: "1,5"\. Expected an amount of gas.*comma/)
     expect(await said("register", "--max-bond", "2")).toMatch(/"2"\. Expected an amount with its unit/)
     expect(await said("rewards", "--days", "many")).toMatch(/"many"\. Expected a number$/)
     expect(await said("balance", "--account", `0x${"aB".repeat(20)}`)).toMatch(/right checksum/)

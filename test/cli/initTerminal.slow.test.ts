@@ -13,7 +13,7 @@ describe.skipIf(!hasScript)("lignum init in a terminal (needs the program `scrip
     enterOperatorFolder(commandManifest)
     const code = await converse("--highest-base-fee 100gwei", {
       "Do you trust it": "y",
-      "Your cost for each prover gas": `2 gwei${enter}`,
+      "Your cost for each prover gas": `"2 gwei"${enter}`,
       "Your limit for a day (empty: 277 ETH)": `3 ETH${enter}`,
       "New password": enter
     })

@@ -148,7 +148,7 @@ describe("lignum node answers", () => {
       says: [/rpc\.secret/, /does not exist/]
     },
     "a gossip address that is no multiaddress": {
-      config: { gossip: { listen: ["127.0.0.1:9000"] } },
+      config: { gossip: { listen: ["127.0.0.1"] } },
       says: [/gossip\.listen\[0\]: Expected a multiaddress like \/ip4\//]
     },
     "an unknown field": {
@@ -186,7 +186,7 @@ describe("lignum node answers", () => {
       says: [/l1\.key\/data/, /a part of its path is a file/]
     },
     "a wrong port of the ledger": {
-      says: [/LedgerUnavailable/, /127\.0\.0\.1:9/, /`ledger\.url` is its address/],
+      says: [/LedgerUnavailable/, /127\.0\.0\.1:9/, /sequencer answers at `ledger\.url`/],
       passes: true
     },
     "an L1 that does not answer": {

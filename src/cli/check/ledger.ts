@@ -14,6 +14,7 @@ import { findRollupFile } from "../rollupFile.ts"
 import { type Check, report } from "./Findings.ts"
 import { ledgerChecks } from "./LedgerChecks.ts"
 import * as Shared from "../sharedFlags.ts"
+import { withScheme } from "../../domain/HostAndPort.ts"
 
 /** Names the server in a check's subject. */
 const checkAt = <R>(url: string, check: Check<R>): Check<R> => {
@@ -35,6 +36,7 @@ export const checkLedger = Command.make(
   "ledger",
   {
     url: Argument.String("url").pipe(
+      Argument.map(withScheme),
       Argument.withSchema(UrlsText),
       Argument.withDescription("URLs of the ledger, with commas (default: LIGNUM_LEDGER_URL, or rollup.json's)"),
       Argument.optional

@@ -11,9 +11,10 @@ import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/
 import { MarketSection } from "../../rollup/config/MarketTerms.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { ledRunsExplained } from "../../rollup/forecast/Sharing.ts"
-import { ask, InitStopped, type Step } from "../init/questions.ts"
+import { ask, InitStopped, type Step, unquoted } from "../init/questions.ts"
 import * as Shared from "../sharedFlags.ts"
 import { urlList } from "../urlFlags.ts"
+import { asMultiaddress, peerCause, withScheme } from "../../domain/HostAndPort.ts"
 
 interface Question {
   readonly text: string
@@ -22,13 +23,15 @@ interface Question {
   readonly usual?: string
   /** Is printed before the question. */
   readonly explanation?: string
+  /** Turns a short form into the one that rollup.json gets. */
+  readonly complete?: (text: string) => string
 }
 
 const canBeDialled = (address: string): boolean => !/^\/ip[46]\/(0\.0\.0\.0|::)\/|\/tcp\/0(\/|$)/.test(address)
 
 const FirstPeer = Schema.String.check(Schema.makeFilter((text: string) =>
   (Schema.is(Multiaddress)(text) && canBeDialled(text)) ||
-  "a multiaddress that other provers can dial, like /dns4/prover.example/tcp/9000"
+  `an address that other provers can dial, like prover.example:9000 or /dns4/prover.example/tcp/9000${peerCause(text)}`
 ))
 
 const WorkerCost = AmountWithUnit.check(Schema.makeFilter((wei: bigint) => wei > 0n || "more than 0"))
@@ -38,8 +41,8 @@ const YesOrNo = Schema.String.check(Schema.isPattern(/^(y(es)?|no?|true|false)$/
 export const isYes = (answer: string): boolean => /^[yt]/i.test(answer)
 
 const questions = {
-  "source": { text: "URL of a node of your chain, or command:PROGRAM", schema: Schema.NonEmptyString },
-  "l1": { text: "JSON-RPC URL of L1; better two, with a comma", schema: UrlsText },
+  "source": { text: "RPC URL of your L2 node, or command:PROGRAM", schema: Schema.NonEmptyString, complete: withScheme },
+  "l1": { text: "JSON-RPC URL of L1; better two, with a comma", schema: UrlsText, complete: withScheme },
   "keys": { text: "Key folder of your proof system", schema: Schema.NonEmptyString, usual: "keys" },
   "verifier-gas": { text: "Gas of its verifier on L1, such as SP1's", schema: Schema.Natural, usual: "280000" },
   "price": {
@@ -55,7 +58,7 @@ const questions = {
     schema: MarketSection.fields.highestBaseFee,
     usual: "100 gwei"
   },
-  "first-peer": { text: "Your own prover, like /dns4/prover.example/tcp/9000", schema: FirstPeer, usual: "" },
+  "first-peer": { text: "Your own prover, like prover.example:9000", schema: FirstPeer, usual: "", complete: asMultiaddress },
   "governor": { text: "Address of the Safe that governs the rollup", schema: Address, usual: "" },
   "daily-payments": { text: `The most that you pay in a day, like "2 ETH"`, schema: AmountWithUnit, usual: "" },
   "strangers": {
@@ -84,14 +87,15 @@ export const questionFlags = Record.map(questions, (question, name) => {
 
 const answer = Effect.fnUntraced(function*(name: Name, given: string | undefined, probe?: Probe): Step<string | undefined> {
   const question: Question = questions[name]
-  const check = (text: string): Effect.Effect<string, ConfigurationUnusable> => {
+  const check = (typed: string): Effect.Effect<string, ConfigurationUnusable> => {
+    const text = question.complete?.(typed) ?? typed
     if (question.usual === "" && /^(none)?$/i.test(text)) return Effect.succeed("")
     return Effect.as(decodeConfiguration(question.schema, `--${name}`)(text), text)
   }
   if (given !== undefined) return yield* check(given)
   const context = yield* Effect.context<Prompt.Environment>()
   const validate = (typed: string): Effect.Effect<string, string> =>
-    check(typed.trim() || (question.usual ?? "")).pipe(
+    check(unquoted(typed) || (question.usual ?? "")).pipe(
       Effect.tap((text) => probe?.(text) ?? Effect.void),
       Effect.mapError((error) => "reason" in error ? String(error.reason) : error.message),
       Effect.provideContext(context)

@@ -6,6 +6,7 @@ import { Prompt, TerminalCapabilities } from "effect/cli"
 import { exactEther, parseAmount } from "../../domain/Ether.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
+import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 
 export class InitStopped extends Schema.TaggedError<InitStopped>()("InitStopped", { reason: Schema.String }) {
   override get message(): string {
@@ -23,14 +24,18 @@ export const ask = Effect.fnUntraced(function*<A>(prompt: Prompt.Prompt<A>, expl
   return yield* Effect.mapError(Prompt.run(prompt), () => new InitStopped({ reason: "a question got no answer" }))
 })
 
+/** A question shows its example in quotes, and people type those, too. */
+export const unquoted = (answer: string): string => answer.trim().replace(/^["'`“‘](.*)["'`”’]$/, "$1").trim()
+
 const accepting = (isRight: (text: string) => boolean, expected: string) => (text: string) => {
   return isRight(text) ? Effect.succeed(text) : Effect.fail(expected)
 }
 
 /** @param reason why `init` stops if there is no terminal */
 const askForUrls = Effect.fnUntraced(function*(message: string, reason: string): Step<string> {
-  const isList = (text: string): boolean => text.trim() !== "" && Schema.is(UrlsText)(text)
-  const validate = accepting(isList, "an address like https://host.example, or several with commas between them")
+  const validate = (text: string): Effect.Effect<string, string> => {
+    return Effect.mapError(decodeConfiguration(UrlsText, "the answer")(unquoted(text)), ({ reason }) => reason)
+  }
   return (yield* ask(Prompt.String({ message, validate }))) ?? (yield* new InitStopped({ reason }))
 })
 
@@ -47,8 +52,9 @@ export const askForLedger = askForUrls(
 
 /** Returns undefined for an empty answer. */
 const askForAmount = Effect.fnUntraced(function*(message: string, explanation: string): Step<bigint | undefined> {
-  const validate = (text: string): Effect.Effect<string, string> => {
-    return text.trim() === "" ? Effect.succeed(text) : Effect.as(Effect.fromResult(parseAmount(text)), text)
+  const validate = (typed: string): Effect.Effect<string, string> => {
+    const text = unquoted(typed)
+    return text === "" ? Effect.succeed(text) : Effect.as(Effect.fromResult(parseAmount(text)), text)
   }
   return Result.getOrUndefined(parseAmount((yield* ask(Prompt.String({ message, validate }), explanation)) ?? ""))
 })

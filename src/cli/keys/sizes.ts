@@ -4,6 +4,7 @@
 import { Effect, Option, Schema } from "effect"
 import { Flag } from "effect/cli"
 import { devnetParameters, KeyParameters, maxDepth } from "../../proofs/circom/CircuitParameters.ts"
+import { typedFlag } from "../typedFlag.ts"
 
 const { ancestry, block } = devnetParameters
 
@@ -20,7 +21,7 @@ const payments = {
   slots: Flag.Int("slots").pipe(Flag.withDescription(`Transfers per block, a power of two (default ${block.slots})`), Flag.optional),
   depth: Flag.Int("depth").pipe(Flag.withDescription(`Levels of the account tree, which has 4^depth leaves (default ${block.depth})`), Flag.optional),
   chainId: Flag.String("chain-id").pipe(Flag.withDescription(`Chain id that transfers are signed for (default ${block.chainId})`), Flag.optional),
-  transferGas: Flag.Int("transfer-gas").pipe(Flag.withDescription(`Prover gas of a transfer (default ${block.transferGas})`), Flag.optional)
+  transferGas: typedFlag("transfer-gas", Schema.Int).pipe(Flag.withDescription(`Prover gas of a transfer (default ${block.transferGas})`), Flag.optional)
 }
 
 export const sizes = {

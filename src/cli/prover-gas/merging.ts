@@ -24,7 +24,7 @@ export interface MergingFlags {
   readonly json: boolean
 }
 
-const seconds = (value: number): string => `${value.toPrecision(3)} s`
+const seconds = (value: number): string => `${value < 100 ? value.toPrecision(3) : Math.round(value)} s`
 
 export const calibrateMerging = Effect.fnUntraced(function*({ blocks, json, keys, setup }: MergingFlags) {
   const progress = keyProgress(json)

@@ -43,12 +43,16 @@ export interface Restart {
 /** Ethereum finalises a block within three epochs, which is 19.2 minutes. */
 const usualSignalDelay = Duration.minutes(20)
 
+const Finality = Schema.Union([Schema.Literals(["finalized", "safe", "latest"]), Height]).annotate({
+  expected: `"finalized", "safe", "latest", or a depth in blocks, such as 64`
+})
+
 /** The rules by which all validators read the source. */
 export const SourceRules = Schema.Struct({
   kind: Schema.Literals(["evm", "cometbft", "command"]).annotateKey({
     description: "How validators ask a node of the chain"
   }),
-  finality: Schema.optionalKey(Schema.Union([Schema.Literals(["finalized", "safe", "latest"]), Height])).annotateKey({
+  finality: Schema.optionalKey(Finality).annotateKey({
     description: "For `evm`: the tag of the newest final block, or its depth in blocks. Default: \"finalized\""
   }),
   witnesses: Schema.optionalKey(Schema.Boolean).annotateKey({

@@ -8,13 +8,16 @@ export const threeDigits = (value: number): string => {
   return value.toLocaleString("en", digits)
 }
 
+/** Before a unit, "1,000" would be a thousand to some readers and 1 to others. lignum refuses it as input, too. */
+const ungrouped = (value: number): string => threeDigits(value).replaceAll(",", "")
+
 export const counted = (count: number, noun: string): string => `${threeDigits(count)} ${noun}${count === 1 ? "" : "s"}`
 
 export const timeOf = (seconds: number | null): string => {
   if (seconds === null) return "-"
   if (seconds < 120) return `${threeDigits(seconds)} s`
   if (seconds < 7_200) return `${threeDigits(seconds / 60)} min`
-  return seconds < 172_800 ? `${threeDigits(seconds / 3_600)} h` : `${threeDigits(seconds / 86_400)} days`
+  return seconds < 172_800 ? `${threeDigits(seconds / 3_600)} h` : `${ungrouped(seconds / 86_400)} days`
 }
 
 /** A time since 1970, to the minute, in UTC. */
@@ -24,7 +27,7 @@ export const dayOf = (at: number): string => minuteOf(at).slice(0, 10)
 
 export const feeOf = (wei: bigint): string => wei < 100_000n ? `${wei} wei` : gwei(wei, 3)
 
-export const etherOf = (wei: bigint): string => `${threeDigits(Number(wei) / 1e18)} ETH`
+export const etherOf = (wei: bigint): string => `${ungrouped(Number(wei) / 1e18)} ETH`
 
 /** The first few names from a user's file. Quoting keeps control characters out of the terminal. */
 export const quoted = (names: ReadonlyArray<string>): string => {

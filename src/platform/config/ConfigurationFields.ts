@@ -85,13 +85,13 @@ const readsList = (schema: SchemaAST.AST): boolean => {
 }
 
 /** Reads a field from text, which may be JSON, a list with commas, or the value itself. */
-const readText = Effect.fnUntraced(function*({ schema }: Field, text: string, source: string) {
+const readText = Effect.fnUntraced(function*({ name, schema }: Field, text: string, source: string) {
   const parsed = parseJson(text)
   // In a text that is not meant as JSON, // begins no comment.
   const asJson = Result.isSuccess(parsed) && /^\s*["[{]/.test(text) ? [parsed.success.json] : []
   const list = text.split(",").map((entry) => entry.trim()).filter((entry) => entry !== "")
   const readings = [...asJson, ...(text.includes(",") ? [list, text] : [text, list])]
-  const fitting = readings.map((value) => rewriteJson(schema.ast, value, process.cwd())).find((value) => fits(schema.ast, value))
+  const fitting = readings.map((value) => rewriteJson(schema.ast, value, process.cwd(), name)).find((value) => fits(schema.ast, value))
   if (fitting === undefined && Result.isFailure(parsed) && /^\s*[[{]/.test(text))
     return yield* new ConfigurationUnusable({ path: source, reason: parsed.failure })
   const value = fitting?.json ?? asJson[0] ?? (text.includes(",") && readsList(schema.ast) ? list : text)

@@ -68,7 +68,7 @@ export const decodeDocument = Effect.fnUntraced(function*<S extends Schema.Codec
   { folder, json, lines, name }: Document,
   unknownFields: "error" | "ignore" = "error"
 ): Effect.fn.Return<S["Type"], ConfigurationUnusable> {
-  const typed = rewriteJson(schema.ast, json, folder)
+  const typed = rewriteJson(schema.ast, json, folder, isObject(json) ? "" : name)
   const decoded = yield* Effect.result(Schema.decodeUnknownEffect(schema, { onExcessProperty: unknownFields, errors: "all" })(typed.json))
   if (Result.isSuccess(decoded) && typed.faults.length === 0) return decoded.success
   const faults = [...typed.faults, ...(Result.isFailure(decoded) ? faultsOf(decoded.failure.issue) : [])]

@@ -54,6 +54,10 @@ export const faultsOf = (issue: SchemaIssue.Issue, path: Path = []): ReadonlyArr
         : faultsOf(issue.issue, path)
     case "Composite":
     case "AnyOf":
+      // The members of a union would each name only their own form.
+      if (issue._tag === "AnyOf" && issue.ast.annotations?.expected !== undefined) {
+        return fault(`Expected ${issue.ast.annotations.expected}`)
+      }
       return issue.issues.length === 0
         ? fault(`Expected ${kindOf(issue.ast)}`)
         : issue.issues.flatMap((each) => faultsOf(each, path))

@@ -67,11 +67,12 @@ const unchanged = (json: unknown): Rewritten => ({ json, faults: [] })
 const rewriteEntries = <K extends PropertyKey>(
   ast: SchemaAST.AST,
   entries: Iterable<readonly [K, unknown]>,
-  folder: string
+  folder: string,
+  name: string
 ) => {
   const rewritten = [...entries].map(([key, value]) => {
     const schema = schemaWithin(ast, key)
-    return { key, ...(schema === undefined ? unchanged(value) : rewriteJson(schema, value, folder)) }
+    return { key, ...(schema === undefined ? unchanged(value) : rewriteJson(schema, value, folder, `${name}.${String(key)}`)) }
   })
   return {
     entries: rewritten.map(({ json, key }) => [key, json] as const),
@@ -91,9 +92,9 @@ export const fits = (ast: SchemaAST.AST, { faults, json }: Rewritten): boolean =
   faults.length === 0 && Schema.is(Schema.make<Schema.Codec<unknown>>(SchemaAST.toEncoded(ast)))(json)
 
 /** Rewrites a value for the first member of a union that it fits. */
-const rewriteUnion = ({ types }: SchemaAST.Union, value: unknown, folder: string): Rewritten => {
+const rewriteUnion = ({ types }: SchemaAST.Union, value: unknown, folder: string, name: string): Rewritten => {
   const members = types.filter((ast) => shapeOfSchema(ast) === shapeOfValue(value))
-  const attempts = members.map((ast) => rewriteJson(ast, value, folder))
+  const attempts = members.map((ast) => rewriteJson(ast, value, folder, name))
   if (attempts.length === 1) return attempts[0]!
   return attempts.find((attempt, i) => fits(members[i]!, attempt)) ?? unchanged(value)
 }
@@ -102,23 +103,24 @@ const rewriteUnion = ({ types }: SchemaAST.Union, value: unknown, folder: string
  * Rewrites JSON for a schema. What it does not understand stays as it is, for the schema to refuse.
  *
  * @param folder at which relative paths start
+ * @param name of the field or flag that has this JSON
  */
-export const rewriteJson = (schema: SchemaAST.AST, json: unknown, folder: string): Rewritten => {
+export const rewriteJson = (schema: SchemaAST.AST, json: unknown, folder: string, name = ""): Rewritten => {
   const ast = encodedOf(schema)
-  if (ast._tag === "Union") return rewriteUnion(ast, json, folder)
+  if (ast._tag === "Union") return rewriteUnion(ast, json, folder, name)
   if (ast._tag === "Objects") {
     if (!isObject(json)) return unchanged(json)
-    const { entries, faults } = rewriteEntries(ast, nestDotted(ast, json), folder)
+    const { entries, faults } = rewriteEntries(ast, nestDotted(ast, json), folder, name)
     return { json: Object.fromEntries(entries), faults }
   }
   if (ast._tag === "Arrays") {
     // A single word is a list of one.
     const list: unknown = typeof json === "string" && /^[^\s,]+$/.test(json) ? [json] : json
     if (!Array.isArray(list)) return unchanged(json)
-    const { entries, faults } = rewriteEntries(ast, list.entries(), folder)
+    const { entries, faults } = rewriteEntries(ast, list.entries(), folder, name)
     return { json: entries.map(([, value]) => value), faults }
   }
-  return Result.match(rewriteValue(ast, json, folder), {
+  return Result.match(rewriteValue(ast, json, folder, name), {
     onSuccess: unchanged,
     onFailure: (form) => ({ json, faults: [{ path: [], message: `Expected ${form}` }] })
   })

@@ -1,13 +1,15 @@
 /**
  * Rewrites one value from the form that a person typed into the form that its schema reads. So the schemas stay
  * strict for peers, the ledger and L1. A schema says by the annotation `typedAs` if it is an amount of wei, an
- * address, a size, or a text that must stay as it is.
+ * address, a URL, a peer, a size, gas under another name, or a text that must stay as it is.
  */
 import { Result, Schema, type SchemaAST } from "effect"
 import { getAddress } from "viem/utils"
 import { decimalCauses, parseDecimal } from "../../domain/Decimal.ts"
 import { amountForm, parseAmount } from "../../domain/Ether.ts"
 import { expandPath, needsShell } from "./TypedPath.ts"
+import { parseGas } from "../../domain/Gas.ts"
+import { asMultiaddress, withScheme } from "../../domain/HostAndPort.ts"
 
 /** A text in which every character counts, such as an argument of a program. */
 export const Verbatim = Schema.String.annotate({ typedAs: "verbatim" })
@@ -86,7 +88,7 @@ const hexadecimal = (text: string): Rewritten => {
   return Result.succeed(`0x${digits}`)
 }
 
-const text = (typed: string, folder: string): Rewritten => {
+const text = (typed: string, folder: string): Result.Result<string, string> => {
   const expanded = expandPath(typed, folder)
   if (/[^\t\P{Cc}]/u.test(expanded)) return Result.fail("one line without control characters, such as \\n or \\r")
   return needsShell(expanded, folder)
@@ -99,14 +101,18 @@ const text = (typed: string, folder: string): Rewritten => {
  *
  * @param ast the encoded side of its schema
  * @param folder at which a relative path starts
+ * @param name of its field or flag. Only gas takes a multiple such as "5M": elsewhere that may mean minutes or MiB.
  */
-export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string): Rewritten => {
+export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string, name: string): Rewritten => {
   const typedAs = annotationOf(ast, "typedAs")
   if (typedAs === "verbatim" || value === undefined) return Result.succeed(value)
   if (typedAs === "wei") return wei(value)
   if (typedAs === "address") return address(value)
   if (typedAs === "MiB") return Result.map(wholeNumber(value, sizeForm), Number)
-  if (hasCheck(ast, "isStringBigInt")) return Result.map(wholeNumber(value), String)
+  if (typedAs === "url" && typeof value === "string") return Result.map(text(value, folder), withScheme)
+  if (typedAs === "peer" && typeof value === "string") return Result.map(text(value, folder), asMultiaddress)
+  const isGas = (typedAs === "gas" || /gas/i.test(name)) && typeof value === "string"
+  if (hasCheck(ast, "isStringBigInt")) return Result.map(isGas ? parseGas(value) : wholeNumber(value), String)
   const word = typeof value === "object" ? undefined : String(value).trim().toLowerCase()
   switch (ast._tag) {
     case "Boolean":
@@ -115,7 +121,8 @@ export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string)
       return Result.succeed(String(ast.literal).toLowerCase() === word ? ast.literal : value)
     case "Number":
       if (typeof value !== "string") return Result.succeed(value)
-      return hasCheck(ast, "isInt") ? Result.map(wholeNumber(value), Number) : number(value)
+      if (hasCheck(ast, "isInt")) return Result.map(isGas ? parseGas(value) : wholeNumber(value), Number)
+      return isGas ? Result.orElse(number(value), () => Result.map(parseGas(value), Number)) : number(value)
     case "TemplateLiteral":
       return typeof value === "string" && isHexadecimal(ast.parts[0]) ? hexadecimal(value) : Result.succeed(value)
     case "String":

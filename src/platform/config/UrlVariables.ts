@@ -7,12 +7,13 @@ import { ConfigurationUnusable } from "./ConfigurationFile.ts"
 import { OnSecretRead } from "./OnSecretRead.ts"
 import { readSecretText } from "./PrivateFile.ts"
 import { expandPath } from "./TypedPath.ts"
+import { withScheme } from "../../domain/HostAndPort.ts"
 
 const isUrl = (text: string): boolean => /^https?:\/\//i.test(text)
 
 /** A line that is no URL would pass for the end of the one before, and its key would go to the wrong server. */
 const joinLines = (text: string): Effect.Effect<string, { readonly reason: string; readonly cure: string }> => {
-  const lines = text.split(/\r\n?|\n/).map((line) => line.trim())
+  const lines = text.split(/\r\n?|\n/).map((line) => withScheme(line.trim()))
   const entries = lines.filter((line) => line !== "" && !line.startsWith("#"))
   if (entries.length === 0) return Effect.fail({ reason: "it has no URL", cure: "Write one into it" })
   const wrong = entries.length > 1 ? entries.find((line) => !isUrl(line)) : undefined
@@ -47,7 +48,7 @@ export const readUrlVariable = Effect.fnUntraced(function*(
   if (value !== undefined && path !== undefined) {
     return yield* new ConfigurationUnusable({ path: name, reason: `${name}_FILE is set, too. Remove one of them` })
   }
-  const text = path === undefined ? value : yield* readUrlFile(`${name}_FILE`, path)
+  const text = path === undefined ? value && withScheme(value) : yield* readUrlFile(`${name}_FILE`, path)
   if (text === undefined) return undefined
   const listed = isUrl(text) ? text.replace(/\s*,?\s+(?=https?:\/\/)/gi, ",") : text
   const onRead = yield* OnSecretRead

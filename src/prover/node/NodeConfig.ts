@@ -42,6 +42,7 @@ import { isDatabaseUrl, readDatabaseFile } from "../store/DatabaseUrl.ts"
 import { translateFormerFields, withLaterParameters } from "./FormerFields.ts"
 import { describeCommands } from "./KeyCommands.ts"
 import { flagNameOf } from "./ConfigFlags.ts"
+import { PeerText } from "../../chains/PeerText.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 
@@ -89,7 +90,10 @@ export const ProvingConfig = Schema.Struct({
     Schema.optionalKey(FiniteDuration.check(Schema.makeFilter((limit) => Duration.isPositive(limit) || "a duration above 0")))
   ),
   /** Only hosts that accept big jobs get them. */
-  bigFrom: field("Count a block's job as big from this much prover gas on", defaulting(ProverGas, defaultBigFrom)),
+  bigFrom: field(
+    "Count a block's job as big from this much prover gas on",
+    defaulting(ProverGas, defaultBigFrom)
+  ),
   command: program("Prove with this program, which takes rapidsnark's arguments", Schema.optionalKey(Schema.String))
 })
 
@@ -108,7 +112,7 @@ export const WorkConfig = Schema.Struct({
 
 const isDialable = (text: string): boolean => !["0.0.0.0", "::", undefined].includes(endpointOf(text)?.host)
 
-const Announced = Schema.String.check(
+const Announced = PeerText.check(
   Schema.makeFilter((text: string) => isDialable(text) || "an address that others can dial, like /dns4/prover.example/tcp/9000")
 )
 
@@ -268,7 +272,7 @@ export const lacksSecretFile = ({ isSecretFile, name }: Field, value: string): b
   name === "api.tokenFile" ? isNamedLikeKey(value) : isSecretFile && !isDatabaseUrl(value) && !existsSync(value)
 
 /** Variables of lignum that are no fields: the devnet's anvil, other commands' URLs, and settings of tests. */
-const otherVariables = /^LIGNUM_(ANVIL$|(NODE|SOURCE)_URL(_FILE)?$|TEST_)/
+const otherVariables = /^LIGNUM_(ANVIL$|(NODE|RPC|SOURCE)_URL(_FILE)?$|TEST_)/
 
 const urlVariables = nodeFields.map(({ variable }) => variable).filter((name) => name.endsWith("_URL"))
 
@@ -339,6 +343,11 @@ const withCommonPart = Effect.fnUntraced(function*(own: ReadonlyArray<Source>) {
 /** All fields of several sources. */
 export const merged = (sources: ReadonlyArray<Source>): unknown => sources.reduceRight<unknown>((rest, { json }) => complete(json, rest), {})
 
+/** Advice gets a line of its own after a list of faults, and after a question. */
+const withAdvice = (reason: string, advice: string): string => {
+  return /[\n?]/.test(reason) ? `${reason}\n${advice.charAt(0).toUpperCase()}${advice.slice(1)}` : `${reason}; ${advice}`
+}
+
 /**
  * Decodes the fields of all sources.
  *
@@ -352,7 +361,9 @@ const decodeSources = Effect.fnUntraced(function*(sources: ReadonlyArray<Source>
   // Flags, variables and `join.json` are checked already, so the mistakes that are left are in the file.
   const document = sources.find((source) => source.document !== undefined)?.document ?? documentOf(place, json)
   const config = yield* decodeDocument(NodeConfig, { ...document, json }).pipe(
-    Effect.mapError((error) => isObject(json) && "rollup" in json ? error : new ConfigurationUnusable({ path: place, reason: `${error.reason}; ${wayOut}` }))
+    Effect.mapError((error) =>
+      isObject(json) && "rollup" in json ? error : new ConfigurationUnusable({ path: place, reason: withAdvice(error.reason, wayOut) })
+    )
   )
   const own = sources.slice(0, -1)
   if (config.join !== undefined && !Schema.is(WithKeys)(merged(own))) yield* refusePrograms(place, keyFolders(config.proving))

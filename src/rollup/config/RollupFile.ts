@@ -16,6 +16,7 @@ import { field } from "../../platform/config/ConfigurationFields.ts"
 import { newParameters } from "./Defaults.ts"
 import { MarketSection } from "./MarketTerms.ts"
 import { SourceSection } from "../sources/SourceSection.ts"
+import { PeerText } from "../../chains/PeerText.ts"
 
 const { fields } = ProtocolParameters
 
@@ -322,7 +323,7 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   ),
   bootstrap: field(
     "Multiaddresses of provers that new ones connect to first",
-    defaulting(Schema.Array(Schema.String), [])
+    defaulting(Schema.Array(PeerText), [])
   )
 }) {}
 

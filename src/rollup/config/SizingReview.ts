@@ -5,6 +5,7 @@ import { deriveSizes, type Forecast, forecast, largestBatch, provingTime, room, 
 import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "./Fact.ts"
+import { gasText } from "../../domain/Gas.ts"
 
 export interface SizingReview {
   readonly usual: Forecast
@@ -28,7 +29,6 @@ const usualWait = 3_600_000
 
 export const count = (value: number): string => Math.round(value).toLocaleString("en")
 const rough = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 3 })
-export const gasText = (gas: number): string => gas < 1e6 ? `${count(gas)} gas` : `${rough(gas / 1e6)} million gas`
 const timeText = (time: number): string => time < 120_000 ? `${rough(time / 1_000)} s` : spanText(time)
 
 export const trafficText = (traffic: Traffic): string => {

@@ -5,7 +5,8 @@ import { ether, gwei, shortAmount } from "../../domain/Ether.ts"
 import type { CostTerms, DailyCost, DailyLoad } from "../../domain/fees/DailyCost.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import type { Fact } from "../config/Fact.ts"
-import { count, gasText } from "../config/SizingReview.ts"
+import { count } from "../config/SizingReview.ts"
+import { gasText } from "../../domain/Gas.ts"
 
 interface Costs {
   readonly cost: DailyCost

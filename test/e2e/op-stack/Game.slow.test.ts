@@ -183,7 +183,7 @@ live("the loop waits for owner and guardian, and finds the open batch beside a l
   })
 
   const folder = yield* temporaryFolder
-  const own = { l1: world.url, l2, portal: portal.address, every: "1 second" }
+  const own = { l1: world.url, l2, portal: portal.address, every: "1s" }
   write(join(folder, "games.json"), { ...readJson(join(example, "games.json")), ...own })
   write(join(folder, "games.key"), keyOf(l1Account(9)))
   write(join(folder, "join.json"), { registry: world.deployment.registry, source: { inbox: true }, validators })

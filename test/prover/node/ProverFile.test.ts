@@ -35,7 +35,7 @@ describe("an ordinary form gives the result of the clean one", () => {
     ["settling.dailyBudget", "100000000000000000", ["0.1 ETH", "0.1eth", ".1 Ether", "1e17", "100,000,000 gwei", " 0.1\u00a0ETH "]],
     ["settling.maxFeePerGas", "30000000000", ["30 gwei", "30 Gwei", "30GWEI", "30_000_000_000", "30 000 000 000 wei", "3e10"]],
     ["work.reservationPrice", "1500000000", ["1.5 gwei"]],
-    ["proving.bigFrom", "2000000", [2_000_000, "2e6", "2,000,000"]],
+    ["proving.bigFrom", "2000000", [2_000_000, "2e6", "2,000,000", "2M", "2 million gas"]],
     ["settling.patience", "90 minutes", ["90 min", "1h30m", "1.5 Hours", "1 hour and 30 minutes", "1H 30M", "PT1H30M", "5400 sec"]],
     ["settling.headStart", "0 seconds", [0, "0", "0ms"]],
     ["l1.earnings", address, [address.toLowerCase(), address.slice(2), address.toUpperCase(), ` ${address} `]],
@@ -145,7 +145,7 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
     ["l1.confirmations", 0, /Expected at least 1/],
     ["l1.confirmations", 1.5, /Expected a whole number/],
     ["l1.confirmations", null, /Expected a number/],
-    ["proving.bigFrom", -1, /Expected at least 0 /],
+    ["proving.bigFrom", -1, /cannot be negative/],
     ["settling.redundancy", "maybe", /Expected true or false/],
     ["gossip.listen", true, /Expected a list/],
     ["data", "$DATA/prover", /only ~ and \$HOME are expanded/],
@@ -190,6 +190,10 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
     expect(message).not.toContain("hidden")
   })
 
+  it("a mistyped `join`, with the advice after the question", async () => {
+    expect(await refused({ jion: "join.json" })).toMatch(/did you mean `join`\? \(line 2\)\n`lignum init/)
+  })
+
   it("a value in a flag or a variable", async () => {
     expect(await refused(own, { "settling.dailyBudget": "0,1 ETH" })).toMatch(/^cannot use --settling-daily-budget: .*a comma is ambiguous/)
     vi.stubEnv("LIGNUM_SETTLING_PATIENCE", "-5s")
@@ -197,7 +201,7 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
   })
 
   it("a value in join.json, unless the prover replaces it", async () => {
-    write("join.json", { bootstrap: ["127.0.0.1:9000"], ...leastJoin })
+    write("join.json", { bootstrap: ["127.0.0.1"], ...leastJoin })
     expect(await refused(own)).toMatch(/^cannot use \S+join\.json: bootstrap\[0\]: Expected a multiaddress.*\(line 3\)$/)
     expect((await read(having("gossip.bootstrap", []))).gossip.bootstrap).toEqual([])
   })

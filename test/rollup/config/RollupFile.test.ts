@@ -56,7 +56,7 @@ it("a mistake of a validator is named in that validator's file", async () => {
 })
 
 it("what no prover could use stops a deployment, but not the sequencer", async () => {
-  const path = write("rollup.json", { bootstrap: ["127.0.0.1:9000"], settling: { blocksPerUpdate: 32, maxBlocks: 16 }, ...clean })
+  const path = write("rollup.json", { bootstrap: ["127.0.0.1"], settling: { blocksPerUpdate: 32, maxBlocks: 16 }, ...clean })
   const message = await refusal(readRollup(path))
   expect(message).toMatch(/rollup\.json: \n  bootstrap\[0\]: Expected a multiaddress like .*\(line 3\)\n/)
   expect(message).toMatch(/settling: Expected a `blocksPerUpdate` of at most `maxBlocks` \(line 5\)$/)
