@@ -11,7 +11,7 @@ const usual = { side: "rollup", seed: "early", providers: 1, checkpointInterval:
 
 /** Such a plan fails unless all its blocks have settled two hours after its fault. */
 test.each([
-  { _tag: "HeavyBlocks", at: 190, lasts: 40 },
+  { _tag: "HeavyBlocks", at: 190, lasts: 120 },
   { _tag: "Rollback", at: 130, lasts: 300, invalid: true }
 ])("$_tag stops settlement for less than two hours", async (fault) => {
   const plan = Schema.decodeSync(RollupPlan)({ ...usual, governor: true, realDelays: true, faults: [fault] })
