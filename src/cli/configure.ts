@@ -43,7 +43,7 @@ const flags = {
     Argument.atLeast(1)
   ),
   ...questionFlags,
-  finality: text(Shared.finality, "For a chain without the tag \"finalized\": safe, latest or a depth", undefined),
+  finality: text(Shared.finality, "For an L2 without the tag \"finalized\": safe, latest or a depth in blocks", undefined),
   config: text(Shared.config, "File to write (default rollup.json)", "rollup.json"),
   keyFile: text(Flag.withAlias(Shared.l1KeyFile, "key-file"), "Key of the paying account, made if it does not exist (default l1.key)", "l1.key"),
   passwordFile: text(Shared.l1PasswordFile, "Password that encrypts this key (default: ask in a terminal)", undefined)

@@ -31,7 +31,7 @@ export const l1Flag: Flag.Flag<string | undefined> = Shared.l1.pipe(
 )
 
 export const sourceFlag: Flag.Flag<string | undefined> = Shared.source.pipe(
-  Flag.withDescription("URL or command of your node of the chain (or set LIGNUM_SOURCE_URL)"),
+  Flag.withDescription("RPC URL of your L2 node, or command:PROGRAM (or set LIGNUM_SOURCE_URL)"),
   Flag.withDefault(undefined)
 )
 

@@ -3,7 +3,7 @@
  */
 import type { VNode } from "preact"
 import { spanText } from "../../../domain/SpanText.ts"
-import { count, sentence } from "../../../platform/monitor/browser/Format.ts"
+import { sentence } from "../../../platform/monitor/browser/Format.ts"
 import { Panel } from "../../../platform/monitor/browser/Parts.tsx"
 import { unitIn, wayOf, windowText } from "../Figures.ts"
 import type { Summary, WaitHistory } from "../Status.ts"
