@@ -5,6 +5,7 @@ import { Console, Effect, Option, Schedule, Schema, type Scope, Stream } from "e
 import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
 import { JoinFile, readJoinFile } from "../chains/JoinFile.ts"
+import { RunningJoin } from "../chains/RunningJoin.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { l1Flag } from "./urlFlags.ts"
 import { Address } from "../domain/Hash.ts"
@@ -14,7 +15,7 @@ import { tellServiceManager } from "../platform/process/ServiceManager.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import { KnownTerms } from "../rollup/terms/KnownTerms.ts"
 import { termsBeside, termsReader } from "../rollup/terms/TermsFile.ts"
-import { settleWithinBeside } from "../rollup/watch/SettleWithin.ts"
+import { followSettleWithin, settleWithinBeside } from "../rollup/watch/SettleWithin.ts"
 import { type Status, statusJson } from "../rollup/watch/Status.ts"
 import { startWatch } from "../rollup/watch/Watch.ts"
 import { makeWatcher, type WatchOptions } from "../rollup/watch/Watcher.ts"
@@ -92,7 +93,10 @@ export const watch = Command.make(
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
       const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms))
-      const options: WatchOptions = { program: "watch", join, settleWithin, terms, url, hostNames: [host, ...hostNames] }
+      const unused = ["bootstrap", ...Option.isSome(account) ? ["payer"] : []]
+      const running = once ? new RunningJoin(file) : yield* RunningJoin.follow(given.join, file, { unused })
+      if (!once) yield* followSettleWithin(given.join, settleWithin)
+      const options: WatchOptions = { program: "watch", join, running, settleWithin, terms, url, hostNames: [host, ...hostNames] }
       if (once) return yield* Console.log((json ? statusJson : textOf)(yield* readOnce(options)))
       const { routes, status } = yield* startWatch(options)
       const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined

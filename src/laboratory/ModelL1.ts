@@ -1,7 +1,7 @@
 /**
  * The L1 port over the model's chain: one for each account, all on the same chain.
  */
-import { Context, Effect, Layer, Option, Ref, Result } from "effect"
+import { Context, Effect, Layer, Option, Ref, Result, Struct } from "effect"
 import { Wei } from "../domain/Amount.ts"
 import { noSamples } from "../domain/fees/MeasuredGas.ts"
 import type { Fees } from "../domain/outbox/GasPolicy.ts"
@@ -178,9 +178,11 @@ const make = Effect.fnUntraced(function*(account: Address) {
         const systems = named !== undefined && named.stateUpdate === stateUpdate ? named.systems : inOffice
         const keys = keysOnL1(systems, system)
         // Tests bring proof systems of their own, whose first keys the model does not know.
-        return systems.has(system) && (keys === "" || verifyingKeys === modelVerifyingKeys(modelSystemOf(system), keys))
+        const isOwnSystem = keys === "" && !Struct.keys(modelProofSystems).some((name) => modelVerifyingKeys(name, "") === verifyingKeys)
+        return systems.has(system) && (isOwnSystem || verifyingKeys === modelVerifyingKeys(modelSystemOf(system), keys))
       }),
     deployedRules: Effect.map(chain.head, ({ state }) => rulesOf(state.parameters)),
+    deployedParameters: () => Effect.map(chain.head, ({ state }) => state.parameters),
     turn: nextTurn(turnAt, chain.fillsSlots),
     redundancyClaim: (to) => Effect.map(chain.head, ({ state }) => state.boundaries.get(to)?.claim ?? 0n),
     reputationOf: (owner) => Effect.map(view(owner), ({ account: { reputation, updates } }) => ({ reputation, updates: BigInt(updates) })),

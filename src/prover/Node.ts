@@ -2,7 +2,7 @@
  * Starts the node of a configuration: a single node, or the first host of a cluster. A single node has a SQLite file,
  * and runs all roles in its own process.
  */
-import { Context, Duration, Effect, FileSystem, Layer, Schedule } from "effect"
+import { Context, Duration, Effect, FileSystem, Layer, Schedule, SubscriptionRef } from "effect"
 import { join } from "node:path"
 import { openSigner } from "../chains/l1/account/Signer.ts"
 import { type Deployment, readDeployment } from "../chains/l1/contracts/Deployment.ts"
@@ -13,6 +13,7 @@ import type { ApiPort } from "./api/ApiPort.ts"
 import { expectFreePorts } from "./checks/NetworkChecks.ts"
 import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "./node/buildNode.ts"
 import { expectStoreOf } from "./node/EmbeddedStore.ts"
+import { addressesIn, followJoinOf } from "./node/NodeAddresses.ts"
 import type { NodeConfig } from "./node/NodeConfig.ts"
 import { makeDataFolder, storeFile } from "./node/NodeFiles.ts"
 import { NodeService, setCosts } from "./node/NodeService.ts"
@@ -68,7 +69,9 @@ const startSingleNode = Effect.fnUntraced(function*<E>(config: NodeConfig, optio
   const own = yield* Layer.build(Layer.merge(Alarms.layer, Layer.provide(SqliteDatabase.layer, file)))
   // The lock on the store shows that no other node has its address in this folder.
   const api = yield* Effect.provideContext(openApi(config.api, data), own)
-  const plan = { ...options, operator, contracts: l1.addressesFile, data, proving, signer, sharesAccount: false }
+  const addresses = yield* SubscriptionRef.make(addressesIn(config))
+  yield* Effect.provideContext(followJoinOf(config, (moved) => SubscriptionRef.set(addresses, moved)), own)
+  const plan = { ...options, operator, addresses, contracts: l1.addressesFile, data, proving, signer, sharesAccount: false }
   return yield* Effect.provideContext(buildNode(plan, awaitDeployment(l1), placeHere(data, api, rpc)), own)
 })
 

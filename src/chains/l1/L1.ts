@@ -3,6 +3,7 @@
  */
 import { Context, Effect, type Option, Schema } from "effect"
 import type { Wei } from "../../domain/Amount.ts"
+import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import type { SignalStanding } from "../../domain/fees/FlagPolicy.ts"
@@ -258,6 +259,8 @@ export class L1 extends Context.Service<L1, {
   readonly takesProofs: (system: number, verifyingKeys: Bytes32, stateUpdate?: Address) => Effect.Effect<boolean, L1Unavailable>
   /** The market's rules of the contracts in office. After an upgrade, they differ from an older `join.json` (ST-10). */
   readonly deployedRules?: Effect.Effect<MarketRules, L1Unavailable> | undefined
+  /** The configured parameters, with those that the state update in office has in their place. */
+  readonly deployedParameters?: ((configured: ProtocolParameters) => Effect.Effect<ProtocolParameters, L1Unavailable>) | undefined
   /** The current race or turn, as of the time of the next block. */
   readonly turn: Effect.Effect<Turn, L1Unavailable>
   /** The commitment that L1 compares a redundant proof with, by the update's last block. Zero if L1 accepts none (RW-4). */

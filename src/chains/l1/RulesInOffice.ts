@@ -1,21 +1,25 @@
 /**
- * Follows the market's rules across an upgrade (ST-10). A node keeps running with the `join.json` that it has, and a
- * successor may refund other gas than that file says.
+ * Follows the parameters across an upgrade (ST-10). A node keeps running with the `join.json` that it has, and a
+ * successor may have other deadlines, bonuses and refunds than that file says.
  */
 import { Effect } from "effect"
-import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import type { L1 } from "./L1.ts"
+import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import type { L1, L1Unavailable } from "./L1.ts"
 import type { RollupState } from "./RollupState.ts"
 
-/** The configured parameters, with the market's rules of the successor in office, as far as L1 answers. */
-export const parametersInOffice = (
-  { deployedRules }: Pick<L1["Service"], "deployedRules">,
-  { predecessors }: Pick<RollupState, "predecessors">,
+type Port = Pick<L1["Service"], "deployedParameters">
+type Office = Pick<RollupState, "predecessors" | "successor">
+
+/** The parameters of the state update in office. While a successor is named, the file may already be the successor's. */
+export const askParameters = (
+  { deployedParameters }: Port,
+  { predecessors, successor }: Office,
   configured: ProtocolParameters
-): Effect.Effect<ProtocolParameters> =>
-  predecessors === 0 || deployedRules === undefined || configured.market === undefined
+): Effect.Effect<ProtocolParameters, L1Unavailable> =>
+  (predecessors === 0 && successor === null) || deployedParameters === undefined
     ? Effect.succeed(configured)
-    : Effect.match(deployedRules, {
-      onSuccess: (market) => new ProtocolParameters({ ...configured, market }),
-      onFailure: () => configured
-    })
+    : deployedParameters(configured)
+
+/** The same, as far as L1 answers. */
+export const parametersInOffice = (l1: Port, office: Office, configured: ProtocolParameters): Effect.Effect<ProtocolParameters> =>
+  Effect.orElseSucceed(askParameters(l1, office, configured), () => configured)

@@ -97,11 +97,14 @@ class Servers implements LedgerServers {
   }
 
   putLast(server: Ledger): void {
+    // A reader may name a server from before the ledger's move.
+    if (!this.#departures.has(server)) return
     this.#order = [...this.#order.filter((other) => other !== server), server]
   }
 
   leave(server: Ledger, reason: string): void {
-    const departure = this.#departures.get(server)!
+    const departure = this.#departures.get(server)
+    if (departure === undefined) return
     this.#departures.set(server, Deferred.makeUnsafe())
     this.putLast(server)
     Deferred.doneUnsafe(departure, Effect.fail(reason))

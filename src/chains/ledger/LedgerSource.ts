@@ -54,9 +54,9 @@ export class LedgerSource extends Context.Service<LedgerSource, {
    */
   readonly checkpoints: (after: BlockNumber) => Stream.Stream<CertifiedCheckpoint, LedgerUnavailable>
   /** The server's host, for messages. */
-  readonly name?: string
+  readonly name?: string | undefined
   /** Only a ledger at several servers has them (`Failover.ts`). */
-  readonly servers?: LedgerServers
+  readonly servers?: LedgerServers | undefined
 }>()("lignum/LedgerSource") {}
 
 export type Ledger = LedgerSource["Service"]

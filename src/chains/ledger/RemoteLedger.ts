@@ -7,7 +7,7 @@
  */
 import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
 import * as NodeStream from "@effect/platform-node/NodeStream"
-import { Duration, Effect, Layer, Option, Schema, Stream, Struct } from "effect"
+import { Duration, Effect, identity, Layer, Option, Schema, Stream, Struct } from "effect"
 import { HttpClient, HttpClientRequest, type HttpClientResponse } from "effect/http"
 import { type AgentOptions, globalAgent } from "node:http"
 import { createGunzip } from "node:zlib"
@@ -171,11 +171,11 @@ const makeServer = Effect.fnUntraced(function*(url: string, silence: Duration.Du
   })
 })
 
-/** Makes the ledger behind one URL, or behind several with commas between them. */
-export const make = (url: string): Effect.Effect<Ledger, never, HttpClient.HttpClient> => {
+/** Makes the ledger behind one URL, or behind several with commas between them. `change` gets each server. */
+export const make = (url: string, change: (server: Ledger) => Ledger = identity): Effect.Effect<Ledger, never, HttpClient.HttpClient> => {
   const urls = [...new Set(urlsOf(url))]
   const silence = urls.length === 1 ? silentFor : silentAmongSeveral
-  return Effect.map(Effect.forEach(urls, (each) => makeServer(each, silence)), failover)
+  return Effect.map(Effect.forEach(urls, (each) => Effect.map(makeServer(each, silence), change)), failover)
 }
 
 /** Node gives only its global agent the proxy, if `NODE_USE_ENV_PROXY` or `--use-env-proxy` asks for one. */

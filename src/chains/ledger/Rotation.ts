@@ -27,6 +27,12 @@ export class Rotation {
     return Effect.map(Random.shuffle(servers), (order) => new Rotation(order))
   }
 
+  /** Goes on with these servers, after the ledger has moved. */
+  keepTo(servers: ReadonlyArray<Ledger>): void {
+    for (const known of this.#order) if (!servers.includes(known)) this.#order.delete(known)
+    for (const server of servers) this.#order.add(server)
+  }
+
   /** @param patience after this time, the next server is asked as well */
   ask<A, E extends Error, R>(
     question: (server: Ledger) => Effect.Effect<A, E, R>,

@@ -14,6 +14,16 @@ export const setupConditions = {
     message: ({ expected, found, provider }) => `the L1 provider ${provider} serves chain ${found}, and the rollup's contracts are on chain ${expected}`,
     cure: ({ expected }) => `Name a provider of chain ${expected} in \`l1.url\`.`
   }),
+  FileNotFollowed: kind({
+    severity: "warning",
+    after: "5 seconds",
+    meaning: "`join.json` or `rollup.json` cannot be read, or has a change that a running program does not follow. " +
+      "The program keeps the values that it had.",
+    facts: { file: Schema.String, reason: Schema.String },
+    about: "file",
+    message: ({ reason }) => `this program keeps the values that it had: ${reason}`,
+    cure: () => "If the change is meant, complete the file and restart the program. If not, restore the file."
+  }),
   ContractsMissing: kind({
     severity: "fatal",
     meaning: "L1 has no contracts at the addresses in the rollup's `join.json`. It is that of an earlier deployment, or the L1 provider is not in sync.",

@@ -190,7 +190,7 @@ export const validatingConditions = {
     facts: { validator: Schema.String, reason: Schema.String },
     about: "validator",
     message: ({ reason, validator }) => `the validator ${validator} is left out: ${reason}`,
-    cure: () => "Tell its operator. If it does not come back, replace it with `lignum propose hand-over`."
+    cure: () => "Tell its operator. If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
   }),
   TermsDiffer: kind({
     severity: "warning",

@@ -83,7 +83,7 @@ export const watchingConditions = {
     message: ({ contract, left, skipsProofsTo }, { one }) =>
       `a decision has named ${contract} as the next state update: anyone can install it ${when(left)}` +
       (skipsProofsTo === undefined ? "" : `. It skips the proofs up to ${one} ${skipsProofsTo}`),
-    cure: () => "If that is planned, give the provers the new `join.json`. If not, withdraw it: see docs/rollup/decisions.md."
+    cure: () => "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md."
   }),
   CheckpointsStalled: kind({
     severity: "warning",

@@ -106,9 +106,9 @@ export const workConditions = {
       invalid
         ? "Check that `ledger` in the configuration names a ledger, and tell the rollup's team: `lignum check ledger URL` shows what to correct."
         : `Check that the rollup's ${one === "batch" ? "validators answer" : "sequencer answers"} at \`ledger.url\`. ` +
-          `The ${self} goes on by itself once the ledger answers.`,
+          `If the address has changed, get the new \`join.json\`. The ${self} goes on by itself once the ledger answers.`,
     usualCure:
-      "Check that the rollup's validators or its sequencer answer at `ledger.url`. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+      "Check that the rollup's validators or its sequencer answer at `ledger.url`. If the address has changed, get the new `join.json`. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
   }),
   LedgerContradicted: kind({
     severity: "blocking",

@@ -38,6 +38,8 @@ export interface LedgerPlannerSettings {
   /** The most blocks that one proof adds to another, or 0 if the proof system only merges two proofs. */
   readonly maxAppended: number
   readonly sharing?: SharingSettings | undefined
+  /** The most blocks to prove beyond a quarantined one. Default: all. */
+  readonly beyondStop?: number | undefined
 }
 
 const usualSharing = sharingOf(defaultParameters, true)
@@ -154,7 +156,7 @@ export class LedgerPlanner {
           insistsOn: (atom, at) => sharing.insistsOn(atom, at),
           firstTo: (tip) => sharing.leaders?.ownFirstTo(tip) ?? tip + settings.maxLeaves
         },
-        leaves: (atom, at) => sharing.obstacle(atom, at)
+        leaves: (atom, at) => this.#behindStop(atom) ?? sharing.obstacle(atom, at)
       },
       nowhere.number,
       now
@@ -434,6 +436,21 @@ export class LedgerPlanner {
   #quarantineOf(work: Range): QuarantinedWork | undefined {
     const known = this.#quarantined.get(atomKey(work))
     return known?.hash === this.hashAt(work.to) ? known : undefined
+  }
+
+  /**
+   * A block that no prover can prove ends in an upgrade, a revert or another cut, and each makes the later proofs
+   * worthless. So the node proves only so far that it has work ready if the fault was its own. It goes on when the block
+   * has any prover's proof, is settled, or is replaced.
+   */
+  #behindStop({ kind, to }: Atom): Reason | undefined {
+    const { beyondStop = Infinity } = this.#settings
+    if (kind === "merge") return undefined
+    for (const { work } of this.#quarantined.values()) {
+      if (work.to - work.from > 1 || to <= work.to + beyondStop || this.#quarantineOf(work) === undefined) continue
+      if (this.#planner.progressOf(work) !== "done") return { _tag: "BeyondStop", block: work.to }
+    }
+    return undefined
   }
 
   #registeredAt(number: number): bigint | undefined {

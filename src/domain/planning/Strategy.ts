@@ -45,7 +45,9 @@ export const Reason = Schema.TaggedUnion({
   /** Skipped: its pay is below the reservation price. Both are in wei. */
   DoesNotPay: { pays: Wei, asked: Wei },
   /** Skipped: it is quarantined (ND-4). */
-  Quarantined: {}
+  Quarantined: {},
+  /** Skipped: it is more than an update beyond a quarantined block, which the tip cannot pass. */
+  BeyondStop: { block: Schema.Int }
 })
 export type Reason = typeof Reason.Type
 
@@ -84,6 +86,8 @@ export const explain = (reason: Reason): string => {
       return `it pays ${shortAmount(reason.pays)}, and the reservation price is ${shortAmount(reason.asked)}`
     case "Quarantined":
       return "it waits in quarantine for its next attempt"
+    case "BeyondStop":
+      return `it cannot settle before a prover has proven block ${reason.block}, which is quarantined here`
   }
 }
 

@@ -2,7 +2,7 @@
  * The checks of a node, in the order in which to correct what they find.
  */
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
-import { Effect, FileSystem, Option, Result, Schema, type Scope } from "effect"
+import { Effect, FileSystem, Option, Result, Schema, type Scope, SubscriptionRef } from "effect"
 import { join } from "node:path"
 import type { NodeUnfit } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
@@ -10,6 +10,7 @@ import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deplo
 import { accountOf } from "../../chains/l1/account/Signer.ts"
 import { fetchNearby } from "../../platform/net/OwnMachine.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
+import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
 import { type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { apiFile, identityFile, RpcFile, rpcFile } from "../node/NodeFiles.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -146,13 +147,19 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
  * @param shared whether other hosts use the account, too
  */
 export const watchNode = (
-  config: Surroundings,
+  config: Surroundings & { readonly addresses?: NodeAddresses },
   deployment: Deployment,
   sender: Address,
   shared = false
 ): Effect.Effect<never, NodeUnfit, Files | Alarms | Scope.Scope> => {
-  const { gossip, l1 } = config
-  const [providers, contracts, ledger] = identityChecks(config, deployment)
+  const { addresses, gossip, l1 } = config
+  const [providers, contracts] = identityChecks(config, deployment)
+  /** Makes each look at the addresses of that moment. */
+  const following = (check: (present: Addresses) => Check): Check => {
+    const present = addresses === undefined ? Effect.succeed(addressesIn(config)) : SubscriptionRef.get(addresses)
+    return { ...check(addressesIn(config)), look: Effect.flatMap(present, (each) => check(each).look) }
+  }
+  const ledger = following((present) => ledgerCheck(present.ledger, deployment))
   const together = { concurrency: "unbounded", discard: true } as const
   const onL1 = Effect.gen(function*() {
     // One provider of the right chain is enough to go on. The others are checked when they answer.
@@ -162,7 +169,9 @@ export const watchNode = (
     const prover = Effect.forEach([...checks, ...leadChecks(config, deployment, sender)], keepWatching, together)
     yield* Effect.all([awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
   })
-  const watchPeers = Effect.flatMap(peerIdOf(config), (peerId) => keepWatching(peersCheck(gossip, peerId)))
+  const watchPeers = Effect.flatMap(peerIdOf(config), (peerId) => {
+    return keepWatching(following(({ bootstrap }) => peersCheck(gossip && { ...gossip, bootstrap }, peerId)))
+  })
   const peers = gossip === undefined ? Effect.void : Effect.delay(watchPeers, gossip.startedWithin)
   return Effect.andThen(Effect.all([onL1, awaitSound(ledger), peers, ...machineChecks(config).map(keepWatching)], together), Effect.never)
 }

@@ -2,18 +2,20 @@
  * `lignum node` as a host of an operator. Its own settings come from its configuration or from flags, and the
  * operator's from the database.
  */
-import { Effect, type FileSystem, Layer, Option, Redacted, Struct } from "effect"
+import { Effect, type FileSystem, Layer, Option, Redacted, Struct, SubscriptionRef } from "effect"
 import { hostname } from "node:os"
 import { openSigner, type Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import { layerMovingLedger } from "../../chains/ledger/MovingLedger.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { retryForever } from "../../platform/telemetry/Retry.ts"
 import { databaseCheck } from "../checks/DatabaseCheck.ts"
 import { awaitSound } from "../checks/Watch.ts"
 import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "../node/buildNode.ts"
+import { addressesIn, followJoinOf, ledgerUrls } from "../node/NodeAddresses.ts"
 import { type ClusterConfig, type NodeConfig, readDatabaseUrl } from "../node/NodeConfig.ts"
 import { checkDataFolder, makeDataFolder } from "../node/NodeFiles.ts"
 import { NodeRpcs, NodeService, type Reprice } from "../node/NodeService.ts"
@@ -41,12 +43,15 @@ const nodeChild = ({ data }: HostSettings, { api }: Operator, { serve }: Control
 })
 
 /** Joins the cluster, which decides where the roles run. */
-const start = <E>(settings: HostSettings, operator: Operator, signer: Signer | undefined, options: NodeOptions<E>) => {
+const start = Effect.fnUntraced(function*<E>(settings: HostSettings, operator: Operator, signer: Signer | undefined, options: NodeOptions<E>) {
+  const addresses = yield* SubscriptionRef.make(addressesIn(operator))
+  yield* superviseLoops({ "follower of the addresses": SharedConfig.followAddresses(addresses) })
   const { data, proving, roles } = settings
   const proves = roles.includes("prover")
   const plan = {
     ...options,
     operator,
+    addresses,
     contracts: "the operator's configuration",
     data,
     proving: proves ? proving : { ...proving, workers: 0 },
@@ -58,11 +63,11 @@ const start = <E>(settings: HostSettings, operator: Operator, signer: Signer | u
     if (given !== undefined) yield* superviseLoops({ "follower of the costs": SharedConfig.followCosts(given.costs) })
     const control = given && { ...given, beside: [nodeChild(settings, operator, given)] }
     const { address, cluster } = yield* startHost({ ...settings, secret: operator.clusterSecret, proves, control })
-    const clients = Layer.merge(connectNode, RemoteLedger.layer(operator.ledger.url))
+    const clients = Layer.merge(connectNode, layerMovingLedger(ledgerUrls(addresses)))
     return { address, connect: Effect.provideContext(Layer.build(clients), cluster) }
   })
-  return buildNode(plan, Effect.succeed(operator.deployment), place)
-}
+  return yield* buildNode(plan, Effect.succeed(operator.deployment), place)
+})
 
 /** Waits until the database answers, because a host may boot before its Postgres. Only the log can show that wait. */
 const awaitDatabase = ({ database, name }: HostSettings) =>
@@ -98,6 +103,10 @@ export const startFirstHost = Effect.fnUntraced(function*<E, E2, R>(
     // The folder is written only after the database was accepted, too.
     yield* makeDataFolder(data)
     const operator = yield* SharedConfig.publish({ ...yield* operatorOf(config, signer), deployment })
+    // A full disk or an outage of the database must not lose a move.
+    yield* followJoinOf(config, (moved) => {
+      return retryForever(Effect.sandbox(SharedConfig.readdress(moved)), { what: "store the new addresses", pause: "5 seconds" })
+    })
     return yield* start(settings, operator, signer, options)
   }).pipe(Effect.provideContext(database))
 })

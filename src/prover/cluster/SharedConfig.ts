@@ -5,10 +5,11 @@
  * Anyone who can read the database can read the secrets in it. That adds little risk, because anyone who can write to the database already
  * controls what the hosts do.
  */
-import { Effect, Redacted, Runtime, Schema, Stream } from "effect"
+import { Effect, Redacted, Runtime, Schema, Stream, SubscriptionRef } from "effect"
 import { randomBytes } from "node:crypto"
 import type { ProverPrice } from "../../domain/Amount.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
 import { type Costs, costsOf } from "../node/NodeService.ts"
 import { OperatorSettings } from "../node/OperatorSettings.ts"
 import type { Secret } from "../../platform/net/SecureSocket.ts"
@@ -85,6 +86,18 @@ export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database
       work: { ...config.work, reservationPrice: price },
       ...(config.flagging === undefined ? {} : { flagging: { ...config.flagging, provingCost: price } })
     }))))
+
+/** Changes the addresses of the ledger and of the bootstrap peers. All hosts apply them at once. */
+export const readdress = ({ bootstrap, ledger: url }: Addresses): Effect.Effect<void, never, Database> =>
+  Effect.asVoid(change(Effect.map(read, ({ gossip, ledger, ...rest }) => {
+    return new SharedConfig({ ...rest, ledger: { ...ledger, url }, ...gossip && { gossip: { ...gossip, bootstrap } } })
+  })))
+
+/** Keeps a host's addresses equal to those in the database. */
+export const followAddresses = Effect.fnUntraced(function*(addresses: NodeAddresses) {
+  const heard = yield* (yield* Database).news("operator")
+  yield* Stream.runForEach(heard, () => Effect.flatMap(read, (config) => SubscriptionRef.set(addresses, addressesIn(config))))
+})
 
 /** Keeps a host's costs equal to those in the database, which `reprice` changes from any host. */
 export const followCosts = Effect.fnUntraced(function*(costs: Costs) {

@@ -200,7 +200,11 @@ export const make = Effect.fnUntraced(function*(
   }
   yield* handle(peersProtocol, { maxInboundStreams: 2, maxOutboundStreams: 2 }, (stream, id, onBytes) => exchange.answerOn(stream, id, onBytes))
 
-  yield* superviseLoops({ "dialer of peers": dialer.run() })
+  const follow = (later: ReadonlyArray<string>) => Effect.map(Effect.forEach(later, parseAddress), (all) => dialer.stayWith(all))
+  yield* superviseLoops({
+    ...options.laterBootstrap && { "follower of the bootstrap peers": Stream.runForEach(options.laterBootstrap, follow) },
+    "dialer of peers": dialer.run()
+  })
 
   const askPeer = ({ connection, id }: ReturnType<typeof peers>[number], request: FetchRequest) =>
     ask((signal) => connection.newStream(fetchProtocol, { signal }), request, times, (bytes) => reception.answered(id, bytes))

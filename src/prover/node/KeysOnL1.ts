@@ -2,12 +2,13 @@
  * Asks L1 which of a node's key folders it takes: now, and under a successor that a decision has named (ST-10). The
  * addresses file knows only the keys of the day on which it was written.
  */
-import { Effect } from "effect"
+import { Effect, Predicate } from "effect"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { activeStateUpdate, readOne, registryGetters } from "../../chains/l1/contracts/Getters.ts"
-import type { L1Unavailable } from "../../chains/l1/L1.ts"
+import { type L1Unavailable, systemIdOf } from "../../chains/l1/L1.ts"
 import { l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
+import { findSystemId } from "../../chains/l1/SystemIds.ts"
 import { ask } from "../../chains/l1/viem/Clients.ts"
 import { takesProofs } from "../../chains/l1/viem/StateUpdate.ts"
 import type { Address, Bytes32 } from "../../domain/Hash.ts"
@@ -34,7 +35,8 @@ export const keysOnL1 = (
       const client = yield* l1Reader
       const takenBy = (contract: Address) =>
         Effect.filter(folders, ({ system, verifyingKeys }) => {
-          return takesProofs(client, contract, deployment.proofSystems[system]?.id ?? 0, verifyingKeys)
+          const takes = (id: number) => takesProofs(client, contract, id, verifyingKeys)
+          return Effect.map(findSystemId(systemIdOf(deployment, system), takes), Predicate.isNotUndefined)
         })
       const inOffice = yield* ask("CheckpointRegistry.stateUpdate", () => activeStateUpdate(client, deployment))
       const { successor } = registryGetters(deployment)

@@ -348,6 +348,12 @@ const withAdvice = (reason: string, advice: string): string => {
   return /[\n?]/.test(reason) ? `${reason}\n${advice.charAt(0).toUpperCase()}${advice.slice(1)}` : `${reason}; ${advice}`
 }
 
+/** The fields of each configuration that come from its operator, and not from `join.json`. */
+const ownFields = new WeakMap<NodeConfig, unknown>()
+
+/** Whether the operator has stated a field. A later `join.json` does not change such a field. */
+export const statesItself = (config: NodeConfig, name: string): boolean => valueAt(ownFields.get(config) ?? config, name) !== undefined
+
 /**
  * Decodes the fields of all sources.
  *
@@ -367,6 +373,7 @@ const decodeSources = Effect.fnUntraced(function*(sources: ReadonlyArray<Source>
   )
   const own = sources.slice(0, -1)
   if (config.join !== undefined && !Schema.is(WithKeys)(merged(own))) yield* refusePrograms(place, keyFolders(config.proving))
+  if (config.join !== undefined) ownFields.set(config, merged(own))
   return config
 })
 

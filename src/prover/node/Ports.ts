@@ -2,7 +2,7 @@
  * Builds a node's ports to L1 and to its peers. A single node and a host of a cluster use the same ones.
  */
 import type { PrivateKey } from "@libp2p/interface"
-import { Effect, Layer, Redacted } from "effect"
+import { Effect, Layer, Redacted, type Stream } from "effect"
 import { type LocalAccount, toHex } from "viem"
 import { NodeUnfit } from "../../domain/Condition.ts"
 import { HexBytes, toAddress } from "../../domain/Hash.ts"
@@ -84,7 +84,8 @@ export const peersPort = Effect.fnUntraced(function*(
   { gossip, l1: { prover }, peerKey }: OperatorSettings,
   deployment: Deployment,
   signer: Signer,
-  waiting: string
+  waiting: string,
+  laterBootstrap?: Stream.Stream<ReadonlyArray<string>>
 ) {
   if (gossip === undefined) return Layer.empty
   const [domain, identity] = [hintDomain(deployment), identityFrom(peerKey)]
@@ -94,6 +95,6 @@ export const peersPort = Effect.fnUntraced(function*(
     if (signer.key === undefined) vouched ??= yield* vouchRemotely(domain, secret, signer, waiting)
     const hintSigner = Layer.succeed(HintSigner, makeHintSigner(domain, secret, vouched))
     const inbound = gossip.maxInbound ?? defaultLibp2pGossip.inbound
-    return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, inbound, identity }), hintSigner)
+    return Layer.merge(Libp2pGossip.layer({ domain, ...gossip, inbound, identity, laterBootstrap }), hintSigner)
   }))
 })

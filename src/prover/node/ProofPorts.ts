@@ -46,8 +46,8 @@ const isAnyOnL1 = (
 }
 
 /**
- * Refuses a proof system for which the node has no keys that the contracts verify, and development keys unless
- * deployment and node both allow them. Further keys of a system may be those of an earlier or a later state update.
+ * Refuses a node without any keys that the contracts verify, and development keys unless deployment and node both allow
+ * them. Further keys may be those of an earlier, a later or a withdrawn state update.
  *
  * @param l1 is asked only about keys that the deployment lacks
  */
@@ -60,11 +60,11 @@ export const expectKeysOf = Effect.fnUntraced(function*(
   const folders = yield* Effect.forEach(keyFolders(proving), (folder) => {
     return Effect.map(readKeyFolder(folder), (read) => ({ ...read, folder }))
   })
-  for (const { developmentOnly, folder: keys, system } of folders) {
-    const twins = folders.filter((each) => each.system === system)
-    const isKnown = twins.some(({ verifyingKeys }) => verifyingKeys === proofSystems[system]?.verifyingKeys) ||
-      (system in proofSystems && (yield* isAnyOnL1(l1, deployment, twins)))
-    if (!isKnown) return yield* unfit({ _tag: "KeysForeign", keys: `the keys in ${keys}`, contracts: l1.contracts })
+  const isInFile = folders.some(({ system, verifyingKeys }) => verifyingKeys === proofSystems[system]?.verifyingKeys)
+  if (folders[0] !== undefined && !isInFile && !(yield* isAnyOnL1(l1, deployment, folders))) {
+    return yield* unfit({ _tag: "KeysForeign", keys: `the keys in ${folders[0].folder}`, contracts: l1.contracts })
+  }
+  for (const { developmentOnly, folder: keys } of folders) {
     const reason = yield* unfitKeys(
       { developmentOnly },
       {
@@ -81,11 +81,13 @@ export const expectKeysOf = Effect.fnUntraced(function*(
 
 /** Builds the proof system that a program brings, if it brings one. Refuses one that the contracts do not verify. */
 export const ownSystems = Effect.fnUntraced(
-  function*<E>(layer: Layer.Layer<ProofSystem, E> | undefined, deployment: Deployment, contracts: string) {
+  function*<E>(layer: Layer.Layer<ProofSystem, E> | undefined, deployment: Deployment, l1: KeysSource) {
     if (layer === undefined) return []
     const system = Context.get(yield* Layer.build(layer), ProofSystem)
-    if (deployment.proofSystems[system.id]?.verifyingKeys === system.verifyingKeys) return [system]
-    return yield* unfit({ _tag: "KeysForeign", keys: `the verifying keys of the proof system ${system.id}`, contracts })
+    const { id, verifyingKeys } = system
+    if (deployment.proofSystems[id]?.verifyingKeys === verifyingKeys) return [system]
+    if (yield* isAnyOnL1(l1, deployment, [{ folder: "the program", system: id, verifyingKeys }])) return [system]
+    return yield* unfit({ _tag: "KeysForeign", keys: `the verifying keys of the proof system ${id}`, contracts: l1.contracts })
   }
 )
 

@@ -3,6 +3,7 @@
  */
 import { Context, Duration, Effect, type Option } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { defaultHintRules } from "../../domain/planning/Hint.ts"
 import { sharingOf } from "../../domain/planning/Sharing.ts"
 import { L1PollInterval } from "../../chains/l1/view/Follower.ts"
@@ -76,3 +77,16 @@ export const roleSettings = (
     })
   )
 }
+
+/** The roles' options under the parameters of another state update (ST-10). */
+export const withParameters = Effect.fnUntraced(function*(
+  parameters: ProtocolParameters
+): Effect.fn.Return<Context.Context<SettlerOptions | FeeOptions>, never, SettlerOptions | FeeOptions> {
+  const [planner, settler, fees] = [yield* PlannerOptions, yield* SettlerOptions, yield* FeeOptions]
+  if (parameters === settler.parameters) return Context.make(SettlerOptions, settler).pipe(Context.add(FeeOptions, fees))
+  const sharing = sharingOf(parameters, planner.sharing?.standsBack ?? true)
+  return Context.make(SettlerOptions, { ...settler, parameters }).pipe(
+    Context.add(PlannerOptions, { ...planner, bonus: parameters, sharing }),
+    Context.add(FeeOptions, { ...fees, ...fees.settlement && { settlement: { ...fees.settlement, market: parameters.market } } })
+  )
+})

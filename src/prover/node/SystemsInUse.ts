@@ -4,22 +4,37 @@
  *
  * An operator may also name the keys of a successor (ST-10). They wait until L1 takes them, and the former keys wait
  * from then on, in case a reorganisation takes the installation back. A node without the keys in office is paused.
+ * The systems' ids and the parameters come from L1, too, so that no upgrade needs a new `join.json`.
  */
-import { Array, Context, Effect, Layer, Option, Schema, Stream, SubscriptionRef } from "effect"
-import { L1, systemIdOf } from "../../chains/l1/L1.ts"
+import { Array, Context, Effect, Layer, Option, Record, Schema, Stream, SubscriptionRef } from "effect"
+import { L1, type L1Unavailable, type ProofSystems, systemIdOf } from "../../chains/l1/L1.ts"
+import { askParameters } from "../../chains/l1/RulesInOffice.ts"
+import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { allSystems, type ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
-import { followOffice, IsPaused, type Office, SpareSystems } from "../roles/settler/OfficeWatch.ts"
+import type { FeeOptions } from "../roles/fees/FeeController.ts"
+import { SettlerOptions } from "../roles/settler/Settler.ts"
+import { followOffice, idOnL1, IsPaused, type Office, SpareSystems } from "../roles/settler/OfficeWatch.ts"
 import type { RollupView } from "../../chains/l1/RollupView.ts"
 import { keysNote, Store } from "../store/Store.ts"
+import { withParameters } from "./RoleSettings.ts"
 
 type System = ProofSystem["Service"]
+type RoleRules = L1 | SettlerOptions | FeeOptions
 type Systems = Effect.Success<typeof allSystems>
 
 interface Choice {
   readonly systems: Systems
+  readonly ids: ProofSystems
+  readonly parameters: ProtocolParameters
   readonly isPaused: boolean
+}
+
+const isSame = (one: Choice, other: Choice): boolean => {
+  const idsOf = ({ ids, systems }: Choice) => systems.map(({ id, verifyingKeys }) => [id, verifyingKeys, ids[id]?.id].join())
+  const hasSameRules = Schema.toEquivalence(ProtocolParameters)(one.parameters, other.parameters)
+  return one.isPaused === other.isPaused && hasSameRules && idsOf(one).join() === idsOf(other).join()
 }
 
 const nameOf = ({ isPaused, systems }: Choice, all: Systems): string => {
@@ -36,57 +51,79 @@ export class SystemsChanged extends Schema.TaggedError<SystemsChanged>()("System
   readonly isPlanned = true
 
   override get message() {
+    if (this.before === this.now) return "the state update on L1 has other parameters or ids than before"
     return `L1 took proofs of ${this.before}, and now takes those of ${this.now}`
   }
 }
 
 /** Until L1 answers, the keys of the stored proofs count. Other keys would have those proofs deleted. */
-const firstChoice = Effect.fnUntraced(function*(all: Systems): Effect.fn.Return<Choice, never, Store> {
+const firstChoice = Effect.fnUntraced(function*(all: Systems): Effect.fn.Return<Choice, never, L1 | SettlerOptions | Store> {
+  const { parameters } = yield* SettlerOptions
+  const { proofSystems: ids } = yield* L1
   const { note } = yield* Store
   const keysOf = Effect.fnUntraced(function*(system: System) {
     const twins = all.filter(({ id }) => id === system.id)
     const last = twins.length > 1 ? yield* note(keysNote(system.id)) : Option.none()
     return twins.find(({ verifyingKeys }) => Option.contains(last, verifyingKeys)) ?? system
   })
-  return { systems: yield* Effect.forEach(oneOfEach(all), keysOf), isPaused: false }
+  return { systems: yield* Effect.forEach(oneOfEach(all), keysOf), ids, parameters, isPaused: false }
+})
+
+/** The node's systems whose proofs L1 takes, in the order of their ids. */
+const takenOnL1 = Effect.fnUntraced(function*(l1: L1["Service"], all: Systems, { switchedOff }: Office, mustAsk: boolean) {
+  const found = yield* Effect.forEach(all, (system) => {
+    const asked = mustAsk ? idOnL1(l1, system) : Effect.succeed(systemIdOf(l1, system.id))
+    return Effect.map(asked, (id) => id === undefined || switchedOff.includes(id) ? [] : [{ id, system }])
+  })
+  return Array.dedupeWith(found.flat(), (one, other) => one.system.id === other.system.id).toSorted((one, other) => one.id - other.id)
+})
+
+const decide = Effect.fnUntraced(function*(
+  all: Systems,
+  office: Office,
+  before: Choice
+): Effect.fn.Return<Choice, L1Unavailable, L1 | SettlerOptions> {
+  const l1 = yield* L1
+  const { predecessors, successor, switchedOff } = office
+  const parameters = yield* askParameters(l1, office, (yield* SettlerOptions).parameters)
+  // The start has compared a sole system with the first state update, so L1 is asked only if there is another one.
+  const taken = yield* takenOnL1(l1, all, office, all.length > 1 || predecessors > 0 || successor !== null || before.isPaused)
+  const systems = taken.map(({ system }) => system)
+  if (Array.isReadonlyArrayNonEmpty(systems)) {
+    // A name that the node lacks keeps its id for messages, unless another system has that id now.
+    const others = Record.filter(l1.proofSystems, (known) => !taken.some(({ id }) => id === known.id))
+    const ids = { ...others, ...Record.fromIterableWith(taken, ({ id, system }) => [system.id, { id }]) }
+    return { systems, ids, parameters, isPaused: false }
+  }
+  // While its verifiers are only switched off, the node goes on, because a successor may take the same proofs.
+  const isSwitchedOff = before.systems.every(({ id }) => switchedOff.includes(systemIdOf({ proofSystems: before.ids }, id)))
+  const isOfUse = isSwitchedOff && (successor === null || (yield* idOnL1(l1, before.systems[0], successor.contract)) !== undefined)
+  return { ...before, parameters, isPaused: !isOfUse }
 })
 
 const make = Effect.fnUntraced(function*() {
-  const l1 = yield* L1
   const all = yield* allSystems
   const inUse = yield* SubscriptionRef.make(yield* firstChoice(all))
-  const hasTwins = oneOfEach(all).length < all.length
+  const withPorts = Effect.provideContext(yield* Effect.context<L1 | SettlerOptions>())
   /** The number of upgrades at the last choice. */
   let upgrades: number | undefined
 
-  const decide = Effect.fnUntraced(function*({ predecessors, successor, switchedOff }: Office, before: Choice) {
-    const switchedOn = all.filter(({ id }) => !switchedOff.includes(systemIdOf(l1, id)))
-    // The start has compared the keys with the first state update, so L1 is asked only if there is another one.
-    const mustAsk = hasTwins || predecessors > 0 || successor !== null || before.isPaused
-    const taken = yield* Effect.filter(switchedOn, ({ id, verifyingKeys }) => {
-      return mustAsk ? l1.takesProofs(systemIdOf(l1, id), verifyingKeys) : Effect.succeed(true)
-    })
-    if (Array.isReadonlyArrayNonEmpty(taken)) return { systems: oneOfEach(taken), isPaused: false }
-    // While its verifiers are only switched off, the node goes on, because a successor may take the same proofs.
-    return switchedOn.length === 0 ? before : { ...before, isPaused: true }
-  })
-
   const choose = Effect.fnUntraced(function*(office: Office) {
     const before = yield* SubscriptionRef.get(inUse)
-    const next = yield* decide(office, before)
+    const next = yield* decide(all, office, before)
     const isUpgrade = upgrades !== office.predecessors
     upgrades = office.predecessors
-    if (nameOf(next, all) === nameOf(before, all)) return
+    if (isSame(next, before)) return
     // A provider that is behind gives a wrong answer, and acting on it would cost all running proofs. But after an
     // upgrade, such a provider would not know the new keys.
-    const hasNewKeys = next.systems[0].id === before.systems[0].id && next.systems[0] !== before.systems[0]
-    const isSure = (isUpgrade && hasNewKeys) || (office.predecessors === 0 && office.switchedOff.length > 0)
+    const hasLoss = next.isPaused || (next.systems.length < before.systems.length && next.systems.every((each) => before.systems.includes(each)))
+    const isSure = (isUpgrade && !hasLoss) || (office.predecessors === 0 && office.switchedOff.length > 0 && !next.isPaused)
     if (!isSure && !before.isPaused) {
       yield* Effect.sleep("1 minute")
-      if (nameOf(yield* decide(office, before), all) !== nameOf(next, all)) return
+      if (!isSame(yield* decide(all, office, before), next)) return
     }
     yield* SubscriptionRef.set(inUse, next)
-  })
+  }, withPorts)
   yield* superviseLoops({ "choice of proof systems": followOffice(choose) })
   return { all, changes: SubscriptionRef.changes(inUse) }
 })
@@ -97,13 +134,13 @@ export class SystemsInUse extends Context.Service<SystemsInUse, {
   /** The current choice, then every change. */
   readonly changes: Stream.Stream<Choice>
 }>()("lignum/SystemsInUse") {
-  static readonly layer: Layer.Layer<SystemsInUse, never, ProofSystem | L1 | RollupView | Store> = Layer.effect(
+  static readonly layer: Layer.Layer<SystemsInUse, never, ProofSystem | L1 | RollupView | SettlerOptions | Store> = Layer.effect(
     SystemsInUse,
     make()
   )
 
-  /** Gives a role the systems in use. The role fails when they change, so that it starts again with the new ones. */
-  static readonly forRole: Layer.Layer<ProofSystem, never, SystemsInUse | RoleFibers> = Layer.effectContext(
+  /** Gives a role the systems in use, with their ids and the parameters on L1. The role fails when they change, so that it starts again with the new ones. */
+  static readonly forRole: Layer.Layer<ProofSystem | RoleRules, never, SystemsInUse | RoleFibers | RoleRules> = Layer.effectContext(
     Effect.gen(function*() {
       const { all, changes } = yield* SystemsInUse
       const { fork } = yield* RoleFibers
@@ -112,7 +149,9 @@ export class SystemsInUse extends Context.Service<SystemsInUse, {
       yield* fork(Stream.runForEach(changes, (next) => next === now ? Effect.void : Effect.fail(changed(next))))
       return systemsContext(now.systems).pipe(
         Context.add(SpareSystems, all.filter((system) => !now.systems.includes(system))),
-        Context.add(IsPaused, now.isPaused)
+        Context.add(IsPaused, now.isPaused),
+        Context.add(L1, { ...yield* L1, proofSystems: now.ids }),
+        Context.merge(yield* withParameters(now.parameters))
       )
     })
   )

@@ -16,18 +16,19 @@
  * An example: a new field of `l1` is added to `L1Config`, and used in `l1Port`. It then reaches every host, because
  * `OperatorSettings` has each field that it does not leave to a machine by name.
  */
-import { Context, Effect, Fiber, Layer, Option, Redacted, Schema, type Scope, Stream, Struct } from "effect"
+import { Context, Effect, Fiber, Layer, Option, Redacted, Schema, type Scope, Stream, Struct, SubscriptionRef } from "effect"
 import { join } from "node:path"
 import type { Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { makeL1GasPrice } from "../../chains/l1/L1GasPrice.ts"
 import { L1Client, lastingClient } from "../../chains/l1/L1Client.ts"
-import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
+import { layerMovingLedger } from "../../chains/ledger/MovingLedger.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { type Address, provideSecret } from "../../platform/net/SecureSocket.ts"
 import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { heightsFrom, serversOf } from "../../chains/ledger/Heights.ts"
+import { type HeightOf, heightsFrom } from "../../chains/ledger/Heights.ts"
 import { withBlockTime } from "../../domain/ProofTimes.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
@@ -47,6 +48,7 @@ import { serveOverHttp } from "../rpc/HttpRpc.ts"
 import { fetchPatiently, witnessFilesFrom } from "../witnesses/LedgerFiles.ts"
 import { openTables } from "./EmbeddedStore.ts"
 import { hasSource } from "./hasSource.ts"
+import { ledgerUrls, type NodeAddresses } from "./NodeAddresses.ts"
 import type { NodeConfig } from "./NodeConfig.ts"
 import { apiFile, apiTokenFile, identityFile, RpcFile, rpcFile } from "./NodeFiles.ts"
 import { costsOf, NodeService, type Reprice } from "./NodeService.ts"
@@ -65,6 +67,8 @@ export interface NodeOptions<E = never> {
 
 export interface NodePlan<E = never> extends NodeOptions<E> {
   readonly operator: OperatorSettings
+  /** They replace those in `operator`. */
+  readonly addresses: NodeAddresses
   /** Where the contracts' addresses come from, for messages. */
   readonly contracts: string
   readonly data: string | undefined
@@ -116,7 +120,7 @@ const openSystems = Effect.fnUntraced(function*<E, E2, R>(
         "docs/prover/proving.md shows how to build it (proving.command)"
     )
   }
-  const own = yield* ownSystems(proofSystem, deployment, contracts)
+  const own = yield* ownSystems(proofSystem, deployment, l1)
   const timed = (system: ProofSystem["Service"]): ProofSystem["Service"] => {
     const { gasPerSecond, usualTimes = {} } = system
     if (gasPerSecond === undefined) return system
@@ -126,30 +130,35 @@ const openSystems = Effect.fnUntraced(function*<E, E2, R>(
 })
 
 /** Builds what every host has beside its proof systems, also one that only proves. */
-const openHost = Effect.fnUntraced(function*<E>({ data, host: given, operator }: NodePlan<E>) {
+const openHost = Effect.fnUntraced(function*<E>({ addresses, data, host: given, operator }: NodePlan<E>) {
   const host: ProvingHost = { ...yield* ProvingHost, ...given, timeLimit: operator.proving.timeLimit }
   return Context.mergeAll(
     Context.make(ProvingHost, host),
     yield* openTables,
-    yield* witnessFilesFrom({ ledger: operator.ledger, data }, fetchPatiently),
+    yield* witnessFilesFrom({ ledger: operator.ledger, data }, fetchPatiently, layerMovingLedger(ledgerUrls(addresses))),
     yield* exportTraces({ url: operator.telemetry?.otlp, operator: proverOf(operator), host: host.name })
   )
 })
 
 /** What tells the chain's heights, if the rollup has a source. */
-const heightsOf = ({ hasSource, ledger }: OperatorSettings): Context.Context<never> =>
-  Context.make(SourceHeights, hasSource && heightsFrom(serversOf({ ledger })))
+const heightsOf = <E>({ addresses, operator }: NodePlan<E>): Context.Context<never> => {
+  const heightOf: HeightOf = (tip) => {
+    return Effect.flatMap(SubscriptionRef.get(addresses), ({ ledger }) => heightsFrom(urlsOf(ledger))(tip))
+  }
+  return Context.make(SourceHeights, operator.hasSource && heightOf)
+}
 
 /** Builds what the control roles need. */
 const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment: Deployment, signer: Signer) {
-  const { operator, sharesAccount } = plan
-  const { api, l1, ledger, quotePort } = operator
+  const { addresses, operator, sharesAccount } = plan
+  const { api, l1, quotePort } = operator
   const chainId = BigInt(deployment.chainId)
   const costs = costsOf(operator)
+  const bootstrap = Stream.map(SubscriptionRef.changes(addresses), (each) => each.bootstrap)
   /** Joins the other provers. Only one host at a time may build this layer. */
-  const gossip = yield* peersPort(operator, deployment, signer, sharesAccount ? "the proof exchange" : "the node")
+  const gossip = yield* peersPort(operator, deployment, signer, sharesAccount ? "the proof exchange" : "the node", bootstrap)
   const ports = Context.merge(
-    yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), RemoteLedger.layer(ledger.url))),
+    yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), layerMovingLedger(ledgerUrls(addresses)))),
     roleSettings(operator, costs, yield* makeL1GasPrice(yield* L1Client))
   )
   /** Serves the node's page, API and quotes. `changes` and `reprice` reach the roles wherever they run. */
@@ -157,7 +166,7 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
     const node = yield* NodeService.make({ account: proverOf(operator), chainId }, { changes }, reprice)
     yield* serveApi(port, Redacted.make(api.token)).pipe(
       Effect.provideService(NodeService, node),
-      Effect.provideContext(heightsOf(operator))
+      Effect.provideContext(heightsOf(plan))
     )
     yield* Effect.forkScoped(watchIsolation(proverOf(operator)))
     yield* Effect.logInfo(`the node can be watched at ${port.url}`)
@@ -171,8 +180,8 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
 })
 
 /** Makes the checks that run beside a node. A host that only proves needs no L1, so it checks only its disk. */
-const watch = <E>({ data, operator, sharesAccount, signer }: NodePlan<E>, deployment: Deployment) => {
-  if (signer !== undefined) return watchNode({ ...operator, data }, deployment, operator.account, sharesAccount)
+const watch = <E>({ addresses, data, operator, sharesAccount, signer }: NodePlan<E>, deployment: Deployment) => {
+  if (signer !== undefined) return watchNode({ ...operator, addresses, data }, deployment, operator.account, sharesAccount)
   return data === undefined ? Effect.never : keepWatching(diskCheck(data))
 }
 
@@ -215,5 +224,5 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
   })
   const connect = yield* Effect.raceFirst(start, unfit)
   yield* logEvent("NodeRunning", `prover ${proverOf(operator)} is running`)
-  return yield* proverService(proverOf(operator), Effect.map(connect, Context.merge(heightsOf(operator))), unfit)
+  return yield* proverService(proverOf(operator), Effect.map(connect, Context.merge(heightsOf(plan))), unfit)
 }, (building, { operator }) => Effect.provideService(building, CurrentSpeaker, Struct.pick(operator, ["hasSource"])))

@@ -65,8 +65,10 @@ const patienceFor = ({ size }: WitnessFileRef): Duration.Duration => Duration.se
 /** Asks the servers in turn for the very file. If none gives it, takes the file of the first server that has any. */
 const fetchFromAny = Effect.fnUntraced(function*(options: DownloadOptions, header: Header, file: WitnessFileRef) {
   const current = (server: Ledger) => Effect.provideService(fetchCurrent(options, header, file), LedgerSource, server)
-  const inOrder = askAny(yield* LedgerSource, current, Duration.infinity)
-  if (options.rotation === undefined) return yield* inOrder
+  const ledger = yield* LedgerSource
+  const inOrder = askAny(ledger, current, Duration.infinity)
+  if (options.rotation === undefined || ledger.servers === undefined) return yield* inOrder
+  options.rotation.keepTo(ledger.servers.inOrder())
   const same = fetchSame(options, header, file)
   const inTurn = options.rotation.ask((server) => Effect.provideService(same, LedgerSource, server), patienceFor(file))
   return yield* Effect.catch(inTurn, () => inOrder)
@@ -124,12 +126,13 @@ export type FileSettings = Pick<NodeConfig, "ledger"> & { readonly data?: string
 /** Deletes the files that crashed processes left behind. Returns the context in which proofs get their files. */
 export const witnessFilesFrom = Effect.fnUntraced(function*<R>(
   { data = temporaryDisk(), ledger: { maxWitnessFile = defaultMaxWitnessFile, spread = true, url } }: FileSettings,
-  fetcher: (options: DownloadOptions) => Effect.Effect<FetchWitnessFile, never, R>
+  fetcher: (options: DownloadOptions) => Effect.Effect<FetchWitnessFile, never, R>,
+  source: Layer.Layer<LedgerSource> = RemoteLedger.layer(url)
 ) {
   yield* removeAbandoned(data)
-  const services = yield* Layer.build(RemoteLedger.layer(url))
+  const services = yield* Layer.build(source)
   const ledger = Context.get(services, LedgerSource)
-  const rotation = spread && ledger.servers !== undefined ? yield* Rotation.make(ledger.servers.inOrder()) : undefined
+  const rotation = spread ? yield* Rotation.make(ledger.servers?.inOrder() ?? []) : undefined
   const options = { folder: data, limit: maxWitnessFile, rotation }
   const prefetcher = new Prefetcher({
     witness: ledger.witness,

@@ -92,7 +92,7 @@ export const recordHandOver = Effect.fnUntraced(function*(
     }
     yield* writeJoinFile(path, withValidators(join, listed))
     yield* Effect.logInfo(
-      `${path} lists the new validators. Give it to the validators, the provers and every standby \`post\``
+      `${path} lists the new validators. Give it to the validators, the provers and every standby \`post\`. None needs a restart`
     )
   }
 })
@@ -128,6 +128,4 @@ export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sen
     `provers that have the keys in ${join.proving.keys.join(", ")} change over by themselves. ` +
       `Tell the others to restart now with these keys, and give new provers ${files.join}`
   )
-  if (rollup.file.market === undefined) return
-  yield* Effect.logInfo("restart the program that posts checkpoints, too, so that it pays for the new refund")
 }, Effect.mapError(notRecorded))

@@ -8,7 +8,7 @@ import { type Allowance, allowedFor, startAllowance, withProgress, withSigned } 
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { hasFund, type MarketRules, noMarketRules, type WithMarket } from "../../domain/contracts/MarketRules.ts"
 import { ether } from "../../domain/Ether.ts"
-import { type Deposit, depositDue, depositGrant, keptCheckpoints, limitDeposit } from "../../domain/fees/FundDeposit.ts"
+import { blockCost, type Deposit, depositDue, depositGrant, keptCheckpoints, limitDeposit } from "../../domain/fees/FundDeposit.ts"
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { depositRules } from "../../domain/fees/RefundSizing.ts"
 import type { Address } from "../../domain/Hash.ts"
@@ -46,15 +46,40 @@ const explainLimit = ({ amount, limitedBy }: Deposit, due: bigint, account: stri
         "the vault's `settlementFund` in a block explorer: if it holds enough, replace the L1 provider"
   )
 
+/** A sole provider could invent a successor. So its word raises the deposits at most by this factor. */
+const mostRaise = 4n
+
+const costOf = (rules: MarketRules, { checkpointInterval = 1 }: FundOptions): bigint => {
+  return blockCost(depositRules(rules, checkpointInterval), rules.refundMaxBaseFee)
+}
+
+/** The rules of a successor, which may refund other gas (ST-10). */
+const successorRules = Effect.fnUntraced(function*(
+  read: MarketRules,
+  configured: MarketRules,
+  options: FundOptions
+): Effect.fn.Return<MarketRules, never, PostingGetters> {
+  if ((yield* PostingGetters).isCrossChecked || costOf(read, options) <= mostRaise * costOf(configured, options)) return read
+  yield* Effect.logWarning(
+    `the only L1 provider shows a successor that refunds over ${mostRaise} times as much as join.json says, so the ` +
+      "deposits stay as they were. If that is true, run `lignum decide` and restart this program"
+  )
+  return configured
+})
+
 /** Reads the rules from L1. Fails if they are not the configured ones. */
 const readRules = Effect.fnUntraced(function*(
-  { parameters }: FundOptions
+  options: FundOptions,
+  isUpgraded: boolean
 ): Effect.fn.Return<MarketRules | undefined, L1StepFailed, PostingGetters> {
+  const { parameters } = options
   if (parameters !== undefined && !hasFund(parameters)) return undefined
   const rules = yield* (yield* PostingGetters).fundRules
   if (parameters === undefined) return rules
   // Only the vault's rules are compared, because the program may start before or after a successor takes office.
-  if (Struct.keys(noMarketRules).every((name) => rules?.[name] === parameters.market?.[name])) return parameters.market
+  if (Struct.keys(noMarketRules).every((name) => rules?.[name] === parameters.market?.[name])) {
+    return isUpgraded ? yield* successorRules(rules!, parameters.market!, options) : parameters.market
+  }
   const reason = "L1 shows other market rules than the rollup's parameters. Run `lignum check deployment`"
   return yield* new L1StepFailed({ step, reason })
 })
@@ -68,6 +93,8 @@ const lastPaidBlock = ({ paid, seen }: PosterState): number => {
 interface Fund {
   readonly rules: MarketRules
   readonly advance: bigint
+  /** The number of upgrades before these rules. */
+  readonly upgrades: number
   allowance: Allowance
 }
 
@@ -100,7 +127,9 @@ export class FundKeeper {
   deposit(checkpoint: Checkpoint, state: PosterState, fees: bigint): Effect.Effect<boolean, never, L1Account | PostingGetters | TxManager> {
     return Effect.gen({ self: this }, function*() {
       if (fees > 0n) this.#fees = fees
-      const fund = this.#fund ??= yield* this.#open()
+      const { predecessors } = state.seen
+      const isOutdated = this.#fund === undefined || (this.#fund !== "none" && this.#fund.upgrades !== predecessors)
+      const fund = this.#fund = isOutdated ? yield* this.#open(predecessors) : this.#fund!
       const occasion = [checkpoint.id, state.head, state.seen.reorganisations].join()
       if (fund === "none" || this.#served === occasion) return false
       const planned = yield* this.#plan(fund, checkpoint, state)
@@ -123,13 +152,16 @@ export class FundKeeper {
     return Effect.delay(Effect.sync(() => void (this.#served = undefined)), "1 minute")
   }
 
-  #open(): Effect.Effect<Fund | "none", L1StepFailed, PostingGetters> {
-    return Effect.map(readRules(this.#options), (read) => {
+  /** The allowance goes on, so that no invented upgrade renews it. */
+  #open(upgrades: number): Effect.Effect<Fund | "none", L1StepFailed, PostingGetters> {
+    return Effect.map(readRules(this.#options, upgrades > 0), (read) => {
       this.#warned = undefined
       if (read === undefined) return "none"
       const rules = depositRules(read, this.#options.checkpointInterval ?? 1)
       const advance = this.#options.advance ?? advanceFor(rules)
-      return { rules, advance, allowance: startAllowance(BigInt(this.#firstBlock), depositGrant(rules, advance).once) }
+      const kept = typeof this.#fund === "object" ? this.#fund.allowance : undefined
+      const allowance = kept ?? startAllowance(BigInt(this.#firstBlock), depositGrant(rules, advance).once)
+      return { rules, advance, upgrades, allowance }
     })
   }
 

@@ -3,10 +3,11 @@
  * validators of a source, or from the ledger of a sequencer that is a program in another language.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Context, Effect, FileSystem, Layer, SubscriptionRef } from "effect"
+import { Context, Effect, FileSystem, Layer, Stream, SubscriptionRef } from "effect"
 import { dirname, resolve } from "node:path"
 import type { Reverted } from "../ledger/LedgerTables.ts"
-import { readJoinFile } from "../../chains/JoinFile.ts"
+import { RunningJoin } from "../../chains/RunningJoin.ts"
+import { layerMovingLedger } from "../../chains/ledger/MovingLedger.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
 import { toAddress } from "../../domain/Hash.ts"
@@ -20,6 +21,7 @@ import type { DueOptions } from "./DueCalls.ts"
 import { postFrom } from "./PostCheckpoints.ts"
 import { makeCostReader } from "../sequencer/CostReader.ts"
 import { type DeployedRollup, ledgerUrlOf, readDeployedRollup } from "../config/DeployedRollup.ts"
+import { followRollupFile } from "../config/RunningRollupFile.ts"
 import { serveL1 } from "../sequencer/L1Connection.ts"
 import { makePriceSignals } from "../sequencer/PriceSignals.ts"
 import { sequencerRoutes } from "../sequencer/SequencerServer.ts"
@@ -40,7 +42,7 @@ export interface PostOptions extends Pick<DueOptions, "install"> {
   readonly data?: string | undefined
 }
 
-type Posted = DeployedRollup & Required<Omit<PostOptions, "data" | "install">> & DueOptions
+type Posted = DeployedRollup & Required<Omit<PostOptions, "data" | "install">> & DueOptions & { readonly running: RunningJoin }
 
 /** Only a warning, because a `post` without a daily budget can work without its files. */
 const prepareDataFolder = Effect.fnUntraced(
@@ -56,21 +58,16 @@ const prepareDataFolder = Effect.fnUntraced(
     })
 )
 
-const watchRoutes = ({ account, hostNames, join, registersOnly, settleWithin, url }: Posted, terms?: KnownTerms) => {
+const watchRoutes = ({ account, hostNames, join, registersOnly, running, settleWithin, url }: Posted, terms?: KnownTerms) => {
   const payer = registersOnly ? {} : { account: toAddress(account.address) }
-  const watching = startWatch({ program: "post", join, url, hostNames, settleWithin, terms, ...payer })
+  const watching = startWatch({ program: "post", join, running, url, hostNames, settleWithin, terms, ...payer })
   return Effect.map(watching, ({ routes }) => routes)
 }
 
 const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
   const terms = yield* KnownTerms.follow(rollup.join.rollup, yield* termsReader(rollup.at("terms.json"), rollup.join))
   const url = yield* listenHttp(yield* watchRoutes(rollup, terms), listen, streamLimits)
-  let known = rollup.join.validators
-  const validators = readJoinFile(rollup.at("join.json")).pipe(
-    // An editor may be writing the file.
-    Effect.match({ onSuccess: (join) => known = join.validators, onFailure: () => known }),
-    Effect.provideService(FileSystem.FileSystem, yield* FileSystem.FileSystem)
-  )
+  const validators = Effect.sync(() => rollup.running.join.validators)
   const gatherer = Layer.provide(layerGatherer({ ...rollup, validators, terms }), RemoteLedger.layerHttp)
   yield* superviseLoops({ poster: postFrom(gatherer, rollup) })
   return url
@@ -103,14 +100,19 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
   const deployed = yield* readDeployedRollup(path, data)
   yield* prepareDataFolder(data)
   const hostNames = [listen.host, ...options.hostNames ?? []]
+  const speaker = Layer.succeed(CurrentSpeaker, { program: "post", hasSource: deployed.join.source !== undefined })
+  const alarms = yield* Layer.build(Layer.provideMerge(Alarms.layer, speaker))
+  const following = RunningJoin.follow(deployed.at("join.json"), deployed.join, { unused: ["bootstrap"] })
+  const running = yield* Effect.provideContext(following, alarms)
   const registersOnly = options.registersOnly === true || deployed.registersOnly
-  const rollup = { ...deployed, hostNames, registersOnly, install: options.install }
+  const rollup = { ...deployed, hostNames, running, registersOnly, install: options.install }
   const { ledger, source } = rollup.join
   const hasSource = source !== undefined
   const ledgerUrl = hasSource && ledger !== undefined ? ledger.url : yield* ledgerUrlOf(rollup, path)
+  const stated = yield* Effect.provideContext(followRollupFile(path, ledgerUrl), alarms)
+  const urls = hasSource && ledger !== undefined ? Stream.map(running.changes, (join) => join.ledger!.url) : stated
   const services = yield* layerView(rollup, rollup.account).pipe(
-    Layer.provideMerge([Alarms.layer, RemoteLedger.layer(ledgerUrl), NodeServices.layer]),
-    Layer.provideMerge(Layer.succeed(CurrentSpeaker, { program: "post", hasSource })),
+    Layer.provideMerge([Layer.succeedContext(alarms), layerMovingLedger(urls), NodeServices.layer]),
     Layer.build,
     Effect.provideService(RollupMemory, yield* viewFile(resolve(data, "l1-view.json")))
   )

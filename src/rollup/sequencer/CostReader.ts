@@ -2,10 +2,12 @@
  * Tells a sequencer what a block costs its rollup on L1 at the present base fee, so that it can charge it (FM-5).
  */
 import { Effect } from "effect"
-import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type SettlementCost, settlementCost } from "../../domain/fees/SettlementCost.ts"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { activeStateUpdate } from "../../chains/l1/contracts/Getters.ts"
+import { readParameters } from "../../chains/l1/contracts/OfficeParameters.ts"
 import { lastingClient } from "../../chains/l1/L1Client.ts"
 
 /** The cost of an empty block. A block's prover fees lower `topUp` by their amount. */
@@ -27,10 +29,16 @@ export const makeCostReader = Effect.fnUntraced(function*(
 ): Effect.fn.Return<CostReader> {
   const { client } = yield* lastingClient(url, deployment)
   let last: PresentCost | undefined
+  /** A successor may refund other gas (ST-10). */
+  let office = { stateUpdate: deployment.stateUpdate, parameters }
   // An answer that comes too late still counts for the next question.
   const ask = async (): Promise<void> => {
     const baseFee = (await client.getBlock()).baseFeePerGas ?? 0n
-    last = { ...settlementCost(rulesOf(parameters), settlementGas, baseFee), baseFee }
+    last = { ...settlementCost(rulesOf(office.parameters), settlementGas, baseFee), baseFee }
+    if (!hasFund(parameters)) return
+    const stateUpdate = await activeStateUpdate(client, deployment)
+    if (stateUpdate === office.stateUpdate) return
+    office = { stateUpdate, parameters: await readParameters(client, { ...deployment, stateUpdate }, parameters) }
   }
   const refresh = Effect.ignore(Effect.timeout(Effect.tryPromise(ask), "1 second"))
   return yield* Effect.map(Effect.cachedWithTTL(refresh, "12 seconds"), Effect.map(() => last))

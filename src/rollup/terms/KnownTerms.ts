@@ -4,10 +4,10 @@
  * Invariant: the list only grows. A file that is half written, deleted, older or edited changes nothing, and raises
  * `TermsUnusable`. Otherwise a restored backup would take a validator out of the quorum.
  */
-import { Duration, Effect, Result, type Scope } from "effect"
+import { Duration, Effect, type Scope } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import { rulesAt, startsWith, type TermChanges } from "../../domain/source/Terms.ts"
-import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import { followFile } from "../../platform/config/FollowedFile.ts"
 import type { TermsReader } from "./TermsFile.ts"
 
 export interface FollowOptions {
@@ -34,12 +34,8 @@ export class KnownTerms {
     { mayLag = false, stored = [] }: FollowOptions = {}
   ): Effect.fn.Return<KnownTerms, never, Scope.Scope> {
     const terms = new KnownTerms(first, stored)
-    const refresh = Effect.flatMap(Effect.result(read), (file) => {
-      const reason = Result.isFailure(file) ? file.failure.message : terms.#take(file.success, mayLag)
-      return observeIfWatched("the terms", reason === undefined ? undefined : { _tag: "TermsUnusable", reason })
-    })
-    yield* refresh
-    yield* Effect.forkScoped(Effect.forever(Effect.delay(refresh, "3 seconds")))
+    const take = (file: TermChanges): Effect.Effect<string | undefined> => Effect.sync(() => terms.#take(file, mayLag))
+    yield* followFile({ name: "the terms", read, take, alarm: (reason) => ({ _tag: "TermsUnusable", reason }) })
     return terms
   })
 

@@ -4,22 +4,27 @@
  * A prover waits for its ledger, because it has no work without one. A validator must not: all others may be gone or
  * empty. So a server that fails counts as one without checkpoints, and the view then reads them from L1's logs.
  */
-import { Effect, Stream } from "effect"
+import { Effect, type Scope, Stream } from "effect"
 import type { HttpClient } from "effect/http"
-import type { JoinFile } from "../../chains/JoinFile.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
 import { failover } from "../../chains/ledger/Failover.ts"
 import type { Ledger } from "../../chains/ledger/LedgerSource.ts"
+import { followLedger } from "../../chains/ledger/MovingLedger.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import type { RunningJoin } from "../../chains/RunningJoin.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
 
-/** @param join it must have `source` and `validators` */
-export const checkpointServers = (join: JoinFile): Effect.Effect<Ledger, never, HttpClient.HttpClient> => {
+/** The rollup must have `source` and `validators`. */
+export const checkpointServers = ({ changes, join }: RunningJoin): Effect.Effect<Ledger, never, HttpClient.HttpClient | Scope.Scope> => {
   const { header } = genesisBatch(join.source!.start, join.rollup.price.floor)
   const lenient = (server: Ledger): Ledger => ({
     ...server,
     genesis: Effect.succeed(header),
     checkpoints: (after) => Stream.catch(server.checkpoints(after), () => Stream.empty)
   })
-  const urls = new Set(join.validators!.map(({ url }) => url))
-  return Effect.map(Effect.forEach(urls, (url) => Effect.map(RemoteLedger.make(url), lenient)), failover)
+  const listed = Stream.map(changes, ({ validators = [] }) => validators.map(({ url }) => url).join())
+  const urls = Stream.concat(Stream.succeed(join.validators!.map(({ url }) => url).join()), Stream.filter(listed, Boolean))
+  return followLedger(urls, (each) => {
+    return Effect.map(Effect.forEach(new Set(urlsOf(each)), (url) => RemoteLedger.make(url, lenient)), failover)
+  })
 }

@@ -32,7 +32,7 @@ export interface PauseParts {
   readonly protection: SlashingProtection
   readonly follower: L1Follower
   /** The URLs of the other validators. */
-  readonly peers: ReadonlyArray<string>
+  readonly peers: () => ReadonlyArray<string>
 }
 
 export interface Extras {
@@ -109,7 +109,7 @@ export class PauseWatch {
   ): Step<Cut | undefined> {
     const { peers, publicKey } = this.#parts
     const keys: ReadonlyArray<string> = rollup.validators.at(-1)!.publicKeys
-    const working = (yield* askOffers(peers)).filter((offer) => {
+    const working = (yield* askOffers(peers())).filter((offer) => {
       const isOther = offer.publicKey !== publicKey && keys.includes(offer.publicKey)
       return isOther && offer.head === headOf(rollup).id && offer.trouble === undefined
     })

@@ -20,7 +20,7 @@ type Chain = readonly [Batch, ...ReadonlyArray<Batch>]
 type Refusal = { readonly reason: string }
 
 export interface CopyParts {
-  readonly peers: ReadonlyArray<string>
+  readonly peers: () => ReadonlyArray<string>
   readonly source: Source
   readonly store: BatchStore
 }
@@ -92,7 +92,7 @@ export const copyFromPeers = Effect.fnUntraced(function*(
   const head = headOf(rollup)
   const first = Math.max(store.standing.confirmed.header.number + 1, rollup.behind.number - keptBatches)
   if (first > head.number) return
-  for (const peer of peers) {
+  for (const peer of peers()) {
     const { host } = new URL(peer)
     const copy = yield* Effect.result(copyFrom(peer, parts, first, head))
     if (Result.isSuccess(copy)) {

@@ -35,7 +35,7 @@ export interface SignerParts {
   readonly follower: L1Follower
   readonly l1: Pick<L1["Service"], "chainId" | "registry" | "recordsAt">
   /** The URLs of the other validators. */
-  readonly peers: ReadonlyArray<string>
+  readonly peers: () => ReadonlyArray<string>
 }
 
 interface Round {
@@ -112,7 +112,7 @@ export class Signer {
       const waits = offer.checkpoints.length > 0 || round.blocked.size > 0
       if (offer.taken === undefined && (!waits || now < (round.waitsSince ??= now) + stalledAfter)) return
       round.waitsSince = now
-      const alike = (yield* askOffers(this.#parts.peers)).filter((other) => this.#sharesTerms(other))
+      const alike = (yield* askOffers(this.#parts.peers())).filter((other) => this.#sharesTerms(other))
       round.blocked = blockedNumbers(rollup.validators.at(-1)!.publicKeys, offer.head, [...alike, offer])
     }).pipe(Effect.ignore, Effect.delay("5 seconds"), Effect.forever)
   }

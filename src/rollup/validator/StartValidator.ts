@@ -8,6 +8,7 @@ import { resolve } from "node:path"
 import { readJoinFile } from "../../chains/JoinFile.ts"
 import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import { RunningJoin } from "../../chains/RunningJoin.ts"
 import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
 import { agreeOnInbox, type Restart } from "../../domain/source/SourceChain.ts"
@@ -26,7 +27,7 @@ import { openSource } from "../sources/openSource.ts"
 import { readTermsFile, termsBeside, termsReader } from "../terms/TermsFile.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import { viewFile } from "../../chains/l1/view/ViewFile.ts"
-import { settleWithinBeside } from "../watch/SettleWithin.ts"
+import { followSettleWithin, settleWithinBeside } from "../watch/SettleWithin.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { signalPort } from "./FinalSignal.ts"
 import { isOlderThanGuard } from "./GuardMark.ts"
@@ -105,13 +106,16 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
 export const startValidator = Effect.fn("startValidator")(function*(options: ValidatorOptions): Starting<string> {
   const parts = yield* openParts(options)
   const { join } = parts
+  const speaker = Layer.succeed(CurrentSpeaker, { program: "validator", hasSource: true })
+  const alarms = yield* Layer.build(Layer.provide(Alarms.layer, speaker))
+  const running = yield* Effect.provideContext(RunningJoin.follow(options.join, join, { unused: ["bootstrap"] }), alarms)
   const validator = Effect.map(l1Reader, (client) => {
-    return Validator.layer({ ...parts, signal: signalPort(client, join), providers: options.l1 })
+    return Validator.layer({ ...parts, running, signal: signalPort(client, join), providers: options.l1 })
   })
   const services = yield* Layer.unwrap(validator).pipe(
     Layer.provideMerge(layerL1({ deployment: join, url: options.l1 })),
-    Layer.provideMerge(Layer.merge(Alarms.layer, layerHttp)),
-    Layer.provide(Layer.succeed(CurrentSpeaker, { program: "validator", hasSource: true })),
+    Layer.provideMerge(Layer.merge(Layer.succeedContext(alarms), layerHttp)),
+    Layer.provide(speaker),
     Layer.build,
     Effect.provideService(RollupMemory, yield* viewFile(resolve(options.data, "l1-view.json"))),
     Effect.catchTag("LedgerMismatch", ({ differences }) => {
@@ -124,7 +128,8 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
   const { heightOf, lag, report, state, terms } = Context.get(services, Validator)
   const own = { heightOf, report, state, sourceLag: yield* Effect.provideContext(followLag(lag), services) }
   const settleWithin = yield* settleWithinBeside(options.join)
-  const watching = startWatch({ program: "validator", join, own, settleWithin, terms, url: options.l1 })
+  yield* Effect.provideContext(followSettleWithin(options.join, settleWithin), alarms)
+  const watching = startWatch({ program: "validator", join, running, own, settleWithin, terms, url: options.l1 })
   const watch = yield* Effect.provideContext(watching, services)
   const l1 = { chainId: join.chainId, hasBlock: hasBlock(join.chainId, options.l1) }
   yield* Effect.forkScoped(Effect.provideContext(keepCheckingSource(parts.source, { l1 }), services))

@@ -16,6 +16,7 @@ import { L1 } from "../../chains/l1/L1.ts"
 import { EventListener, RollupView } from "../../chains/l1/RollupView.ts"
 import type { HeightOf } from "../../chains/ledger/Heights.ts"
 import { type Ledger, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { RunningJoin } from "../../chains/RunningJoin.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
 import { watchingConditions } from "../../domain/conditions/Watching.ts"
 import type { ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
@@ -64,6 +65,8 @@ export interface Signing {
 export interface ValidatorParts {
   /** It must have `source` and `validators`. */
   readonly join: JoinFile
+  /** The validators' addresses as they change. Default: those in `join`. */
+  readonly running?: RunningJoin | undefined
   readonly source: Source
   readonly signal: SignalPort
   readonly batches: SqlClient.SqlClient
@@ -96,7 +99,7 @@ export class Validator extends Context.Service<Validator, {
     return Layer.suspend(() => {
       const heard = new Set<L1Event>()
       const listener = Layer.succeed(EventListener, (event) => void heard.add(event))
-      const ledgers = Layer.effect(LedgerSource, checkpointServers(parts.join))
+      const ledgers = Layer.effect(LedgerSource, checkpointServers(parts.running ?? new RunningJoin(parts.join)))
       const view = Layer.provide(Layer.fresh(RollupView.layer), [listener, ledgers])
       return Layer.provideMerge(Layer.effect(Validator, make(parts, heard)), view)
     })
@@ -110,7 +113,7 @@ const isTrouble = ({ cause, severity }: Alarm): boolean =>
   cause._tag === "StepFailing" ? cause.step === makingBatches : severity !== "warning" && !(cause._tag in watchingConditions)
 
 const make = Effect.fnUntraced(function*(
-  { batches, join, providers = "", readTerms, restartAt: restart, signal, signing, source, witnesses: folder }: ValidatorParts,
+  { batches, join, providers = "", readTerms, restartAt: restart, running, signal, signing, source, witnesses: folder }: ValidatorParts,
   heard: Set<L1Event>
 ): Effect.fn.Return<Validator["Service"], StoreFault | LedgerMismatch, Needs | RollupView | Scope.Scope> {
   const l1 = yield* L1
@@ -119,7 +122,10 @@ const make = Effect.fnUntraced(function*(
   const { closeOnPause = false, kind, signalDelay, start } = join.source!
   const pace = { ...join.rollup, ...join.settling }
   const genesis = genesisBatch(start, join.rollup.price.floor)
-  const peers = join.validators!.filter(({ publicKey }) => publicKey !== signing?.key.publicKey).map(({ url }) => url)
+  const peers = (): ReadonlyArray<string> => {
+    const { validators = [] } = running?.join ?? join
+    return validators.filter(({ publicKey }) => publicKey !== signing?.key.publicKey).map(({ url }) => url)
+  }
 
   const deployed = { ...ledgerTermsOf(join), registry: join.registry, genesis: join.genesis }
   const store = yield* Effect.provideService(BatchStore.open(genesis, deployed), SqlClient.SqlClient, batches)
@@ -127,7 +133,7 @@ const make = Effect.fnUntraced(function*(
   const known = { stored: store.changes, mayLag: isMirror }
   const terms = yield* KnownTerms.follow(join.rollup, readTerms ?? Effect.succeed([]), known)
   // A mirror consents to nothing, and its operator may be a prover who never hears of a change.
-  const learnTerms = Effect.map(withHttp(askTerms(peers)), (answers) => terms.learn(agreedTerms(answers)))
+  const learnTerms = Effect.map(withHttp(Effect.suspend(() => askTerms(peers()))), (answers) => terms.learn(agreedTerms(answers)))
   const protect = ({ confirmation, key: { publicKey }, record: sql }: Signing) => {
     const signatory = { chainId: l1.chainId, registry: l1.registry, publicKey }
     return SlashingProtection.open({ sql, signatory, store }, confirmation)

@@ -38,23 +38,22 @@ const agedBy = (report: ValidatorReport, time: number): ValidatorReport => ({
 })
 
 export class Informants {
-  readonly #validators: ReadonlyArray<Validator>
-  readonly #ledger: string | undefined
+  readonly #own: Validator | undefined
+  /** By their URLs. */
+  #remote: ReadonlyMap<string, Validator> = new Map()
   #tip: string | undefined
   readonly #reports = new Map<Validator, { readonly report: ValidatorReport; readonly at: number }>()
   #nextMadeAt: number | undefined
 
   /** @param own a validator asks only itself */
-  constructor({ ledger, source, validators = [] }: JoinFile, own?: AskReport) {
-    this.#validators = own === undefined
-      ? validators.map(({ url }) => remote(url))
-      : [{ name: "this validator", ask: own, isUp: Effect.void }]
-    this.#ledger = source === undefined ? ledger?.url : undefined
+  constructor(own?: AskReport) {
+    this.#own = own && { name: "this validator", ask: own, isUp: Effect.void }
   }
 
   readonly ask = Effect.fnUntraced(function*(
     this: Informants,
-    standing: WatchedState
+    standing: WatchedState,
+    { ledger, source, validators: listed = [] }: JoinFile
   ): Asking<Pick<Told, "ledgerWait" | "validators">> {
     if (standing.tipHash !== this.#tip) {
       this.#tip = standing.tipHash
@@ -63,8 +62,10 @@ export class Informants {
     }
     const question = { settled: standing.tip, checkpointed: standing.head.number }
     const asking = (validator: Validator) => this.#askValidator(validator, question)
-    const validators = yield* Effect.forEach(this.#validators, asking, { concurrency: "unbounded" })
-    return { validators, ledgerWait: yield* this.#askLedger(standing) }
+    this.#remote = new Map(listed.map(({ url }) => [url, this.#remote.get(url) ?? remote(url)]))
+    const asked = this.#own === undefined ? this.#remote.values() : [this.#own]
+    const validators = yield* Effect.forEach(asked, asking, { concurrency: "unbounded" })
+    return { validators, ledgerWait: yield* this.#askLedger(standing, source === undefined ? ledger?.url : undefined) }
   })
 
   readonly #askValidator = Effect.fnUntraced(function*(
@@ -87,10 +88,10 @@ export class Informants {
   })
 
   /** A sequencer's block is final when it is made. The ledger's stream stays silent while there is no such block. */
-  readonly #askLedger = Effect.fnUntraced(function*(this: Informants, { tip }: WatchedState): Asking<number | undefined> {
-    if (this.#ledger === undefined) return undefined
+  readonly #askLedger = Effect.fnUntraced(function*(this: Informants, { tip }: WatchedState, url: string | undefined): Asking<number | undefined> {
+    if (url === undefined) return undefined
     if (this.#nextMadeAt === undefined) {
-      const { blocks, genesis } = yield* RemoteLedger.make(this.#ledger)
+      const { blocks, genesis } = yield* RemoteLedger.make(url)
       const first = Effect.timeoutOption(Stream.runHead(blocks(BlockNumber.make(tip + 1))), "1500 millis")
       const answer = yield* Effect.option(Effect.andThen(Effect.timeout(genesis, "5 seconds"), first))
       if (Option.isNone(answer)) return undefined

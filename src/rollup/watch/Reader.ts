@@ -4,6 +4,8 @@
 import { Clock, Effect, Option, Schema } from "effect"
 import type { PublicClient } from "viem"
 import type { JoinFile } from "../../chains/JoinFile.ts"
+import { validatorsAt } from "../../chains/l1/contracts/Getters.ts"
+import { readParameters } from "../../chains/l1/contracts/OfficeParameters.ts"
 import { L1Unavailable } from "../../chains/l1/L1.ts"
 import type { LogSource } from "../../chains/l1/LogDepth.ts"
 import { makeOffice } from "../../chains/l1/Office.ts"
@@ -35,22 +37,28 @@ interface Registration extends GasSample {
   readonly sender: Address
 }
 
+export interface ReaderOptions {
+  /** The account that pays. Without one, it is the one that L1 shows to pay. */
+  readonly payer: () => Address | undefined
+  readonly readsValidators: boolean
+}
+
 export class Reader {
   readonly #client: PublicClient
   readonly #join: JoinFile
   readonly #logs: LogSource
-  readonly #namedPayer: Address | undefined
+  readonly #options: ReaderOptions
   readonly #logReads = new Attempts<L1Unavailable>({ what: "read the events for the estimates" })
   #window: EventWindow = emptyWindow
   #registrations: ReadonlyArray<Registration> = []
   #last: Reading & { readonly hash: Bytes32 } | undefined
 
-  constructor(client: PublicClient, join: JoinFile, payer: Address | undefined) {
+  constructor(client: PublicClient, join: JoinFile, options: ReaderOptions) {
     const emitters = [join.registry, join.vault]
     this.#client = client
     this.#join = join
     this.#logs = { ...makeReading(client, makeOffice(client, join, ask), emitters), deployedAt: join.block }
-    this.#namedPayer = payer
+    this.#options = options
   }
 
   readonly read: Effect.Effect<Reading, L1Unavailable> = Effect.gen({ self: this }, function*() {
@@ -65,6 +73,8 @@ export class Reader {
       hash: head.hash,
       l1,
       standing,
+      parameters: yield* this.#parametersAt(standing),
+      validatorKeys: yield* this.#validatorsAt(standing, head),
       events: this.#window.events,
       eventsUntil: this.#logReads.areFailing ? last?.eventsUntil ?? 0 : l1.time,
       account: yield* ask("eth_getBalance", () => this.#readAccount()),
@@ -100,6 +110,21 @@ export class Reader {
     return Effect.catch(ask("eth_call", () => readWatchedState(this.#client, this.#join, number)), explain)
   }
 
+  /** Asks once for each state update. While a successor is named, the file may already be the successor's. */
+  #parametersAt({ stateUpdate, successor }: WatchedState): Effect.Effect<Reading["parameters"], L1Unavailable> {
+    const { rollup, stateUpdate: first, vault } = this.#join
+    const last = this.#last
+    if (last?.standing.stateUpdate === stateUpdate && last.parameters) return Effect.succeed(last.parameters)
+    if (stateUpdate === first && successor === null) return Effect.undefined
+    return ask("eth_call", () => readParameters(this.#client, { stateUpdate, vault }, rollup.parameters))
+  }
+
+  #validatorsAt({ epoch }: WatchedState, { number }: Head): Effect.Effect<Reading["validatorKeys"], L1Unavailable> {
+    if (!this.#options.readsValidators) return Effect.undefined
+    if (this.#last?.standing.epoch === epoch) return Effect.succeed(this.#last.validatorKeys)
+    return ask("eth_call", async () => (await validatorsAt(this.#client, number, this.#join)).publicKeys)
+  }
+
   /** The deadlines need no events, so a provider that refuses logs does not fail the reading. */
   #readEvents(latest: number): Effect.Effect<void> {
     return Effect.matchEffect(advanceWindow(this.#logs, this.#window, latest), {
@@ -122,7 +147,7 @@ export class Reader {
   })
 
   async #readAccount(): Promise<Reading["account"]> {
-    const address = this.#namedPayer ?? payerIn(this.#window.events) ?? this.#registrations.at(-1)?.sender
+    const address = this.#options.payer() ?? payerIn(this.#window.events) ?? this.#registrations.at(-1)?.sender
     return address === undefined ? null : { address, balance: Amount.make(await this.#client.getBalance({ address })) }
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Sums up a rollup from what was read on L1. Pure.
  */
+import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { CheckpointRegistered } from "../../chains/l1/Events.ts"
@@ -24,6 +25,9 @@ export interface GasSample {
 }
 
 export interface Reading {
+  /** Those of the state update in office, once a decision has named a successor. */
+  readonly parameters?: RollupConfig["parameters"] | undefined
+  readonly validatorKeys?: ReadonlyArray<ValidatorKey> | undefined
   readonly l1: Summary["l1"]
   readonly standing: WatchedState
   /** The window's events, which are complete up to the L1 time `eventsUntil`. */

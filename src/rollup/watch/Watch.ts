@@ -1,7 +1,7 @@
 /**
  * Watches a rollup as a whole, from its `join.json` and L1: alone, or beside a poster's or a validator's own work.
  */
-import { Effect, type Layer, Option, Schedule, type Scope } from "effect"
+import { Effect, type Layer, Option, Schedule, type Scope, Stream } from "effect"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import { watchingConditions } from "../../domain/conditions/Watching.ts"
@@ -53,6 +53,10 @@ export const startWatch = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Watch, never, Alarms | Scope.Scope> {
   const view = Option.getOrUndefined(yield* Effect.serviceOption(RollupView))
   const { askValidators, refresh, status } = yield* makeWatcher(options)
+  const { running } = options
+  if (view && running) {
+    yield* Effect.forkScoped(Stream.runForEach(view.changes, ({ validators }) => running.seat(validators.at(-1)!.publicKeys)))
+  }
   const pause = pauseOf(options)
   const report = view === undefined ? { alarm: unavailable, reportAfter: 2 * pause } : {}
   yield* Effect.sandbox(refresh).pipe(

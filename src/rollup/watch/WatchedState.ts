@@ -17,6 +17,8 @@ import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "..
 export interface WatchedState extends Governance {
   readonly stateUpdate: Address
   readonly headId: CheckpointId
+  /** The number of hand-overs. */
+  readonly epoch: bigint
   readonly reverts: number
   /** The tip at the last revert. */
   readonly floor: number
@@ -65,7 +67,7 @@ export const readWatchedState = async (
   const { count, proverAt } = proverGetters(contracts)
   const { genesis, successionDelay, successor, ...lasting } = await readAt(client, block, {
     ...Struct.pick(registry, ["stateUpdate", "headId", "successor", "successionDelay"]),
-    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount", "floor"]),
+    ...Struct.pick(registry, ["governor", "pendingGovernor", "validatorCount", "floor", "epoch"]),
     genesis: registry.record(contracts.genesis),
     ...Struct.pick(vault, ["owed", "fund"]),
     reverts: registry.generation,

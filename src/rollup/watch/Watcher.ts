@@ -9,6 +9,7 @@ import { urlsOf } from "../../chains/l1/Providers.ts"
 import { lastingClient } from "../../chains/l1/L1Client.ts"
 import { askHeight, type HeightOf, serversOf } from "../../chains/ledger/Heights.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import type { RunningJoin } from "../../chains/RunningJoin.ts"
 import { heightText, unitFor } from "../../domain/BatchWords.ts"
 import type { Alarm } from "../../domain/Alarm.ts"
 import type { Condition } from "../../domain/Condition.ts"
@@ -39,6 +40,8 @@ interface OwnKnowledge {
 export interface WatchOptions {
   readonly program: Program
   readonly join: JoinFile
+  /** The addresses as they change. Default: those in `join`. */
+  readonly running?: RunningJoin | undefined
   /** What has changed since `join.json` was written. */
   readonly terms?: KnownTerms | undefined
   /** L1's providers, with commas between them. */
@@ -86,21 +89,23 @@ export class Watcher {
   constructor(options: WatchOptions, parts: WatcherParts) {
     this.#options = options
     this.#parts = parts
-    this.#informants = new Informants(options.join, options.own?.report)
+    this.#informants = new Informants(options.own?.report)
   }
 
   /** Reads L1, and asks the validators about its tip. It raises no alarm. */
   readonly observe: Effect.Effect<Observation, L1Unavailable> = Effect.gen({ self: this }, function*() {
-    const { join, terms } = this.#options
+    const { join, running, terms } = this.#options
     const read = yield* this.#parts.reader.read
-    const asking = Effect.all([this.#heightAt(read.standing), this.#informants.ask(read.standing)], { concurrency: 2 })
+    if (running && read.validatorKeys) yield* running.seat(read.validatorKeys)
+    const asking = Effect.all([this.#heightAt(read.standing), this.#informants.ask(read.standing, this.#join)], { concurrency: 2 })
     const [settledHeight, told] = yield* this.#withHttp(asking)
     const reading = { ...read, settledHeight }
-    const config = terms?.after(read.standing.head.number) ?? join.rollup
+    const stated = terms?.after(read.standing.head.number) ?? join.rollup
+    const config = { ...stated, parameters: read.parameters ?? stated.parameters }
     const termsChanges = terms?.changes.map(({ fromBatch }) => fromBatch)
     const summary = summarize(reading, config, { ...told, termsChanges, plannedWait: this.#plannedWait(read, config) })
     const found = conditionsOf(summary, config, this.#raised)
-    const keepsBatchOpen = join.source !== undefined && !join.source.closeOnPause
+    const keepsBatchOpen = join.source !== undefined && !join.source.closeOnPause && !running?.isDisputed("source.closeOnPause")
     const evidence = { reading, summary, config, found, keepsBatchOpen, validators: told.validators }
     const overdue = findOverdue(evidence, this.#raised.includes("SettlementOverdue"))
     return { reading, summary, conditions: [...overdue, ...found] }
@@ -128,7 +133,11 @@ export class Watcher {
     const { join, settleWithin = join.settleWithin, terms } = this.#options
     const { blocksPerUpdate } = join.settling
     const sizes = [config, terms?.after(standing.tip) ?? config]
-    return Math.max(...sizes.map((each) => plannedWait({ ...each, blocksPerUpdate, settleWithin })))
+    return Math.max(...sizes.map((each) => plannedWait({ ...each, parameters: config.parameters, blocksPerUpdate, settleWithin })))
+  }
+
+  get #join(): JoinFile {
+    return this.#options.running?.join ?? this.#options.join
   }
 
   #withHttp<A>(asking: Effect.Effect<A, never, HttpClient.HttpClient>): Effect.Effect<A> {
@@ -139,14 +148,14 @@ export class Watcher {
     const { join, own } = this.#options
     if (join.source === undefined || number === 0) return join.source?.start.height
     const known = this.#settled?.hash === hash ? this.#settled.height : null
-    const height = known ?? (yield* own?.heightOf({ hash, number }) ?? askHeight(serversOf(join), { hash, number }))
+    const height = known ?? (yield* own?.heightOf({ hash, number }) ?? askHeight(serversOf(this.#join), { hash, number }))
     this.#settled = { hash, height }
     return height
   })
 
   readonly askValidators: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
-    const { join: { validators = [] }, program } = this.#options
-    if (program === "validator" || validators.length === 0) return
+    const { validators } = this.#join
+    if (this.#options.program === "validator" || validators === undefined) return
     const laggards = yield* this.#withHttp(findLaggards(validators.map(({ url }) => url)))
     yield* this.#parts.alarms.observe("the validators' pace", laggards)
   })
@@ -162,9 +171,13 @@ export class Watcher {
 }
 
 export const makeWatcher = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Watcher, never, Alarms | Scope.Scope> {
-  const { account, join, url } = options
+  const { account, join, program, running, url } = options
   const { follower } = yield* lastingClient(url, join)
-  const reader = new Reader(follower, join, join.payer ?? account)
+  const reader = new Reader(follower, join, {
+    payer: () => running?.isDisputed("payer") ? undefined : join.payer ?? account,
+    // Other programs have a view of L1, which shows them.
+    readsValidators: program === "watch" && running?.join.validators !== undefined
+  })
   const http = Context.get(yield* Layer.build(layerHttp), HttpClient.HttpClient)
   return new Watcher(options, { reader, http, alarms: yield* Alarms })
 })

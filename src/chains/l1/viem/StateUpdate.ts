@@ -5,9 +5,11 @@ import { Effect, Option } from "effect"
 import { BaseError, ContractFunctionRevertedError, ContractFunctionZeroDataError, type PublicClient, zeroAddress } from "viem"
 import { type Address, type BlockHash, type Bytes32, toAddress } from "../../../domain/Hash.ts"
 import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import type { Turn } from "../../../domain/settling/Turn.ts"
 import { groth16BatchVerifierAbi, stateUpdateAbi as abi } from "../contracts/abi.ts"
 import { rulesInOffice } from "../contracts/MarketCheck.ts"
+import { readParameters } from "../contracts/OfficeParameters.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
 import type { Office } from "../Office.ts"
 import { type BlockTag, nextTurn } from "../PendingBlock.ts"
@@ -66,6 +68,22 @@ export const makeDeployedRules = (
       (yield* ask("RewardVault.market", () => rulesInOffice(client, { stateUpdate, vault })))
     known.set(stateUpdate, rules)
     return rules
+  })
+}
+
+/** Its parameters never change either. */
+export const makeDeployedParameters = (
+  client: PublicClient,
+  office: Office,
+  vault: Address
+): NonNullable<L1["Service"]["deployedParameters"]> => {
+  const known = new Map<Address, ProtocolParameters>()
+  return Effect.fnUntraced(function*(configured) {
+    const stateUpdate = yield* office.present
+    const parameters = known.get(stateUpdate) ??
+      (yield* ask("StateUpdate's parameters", () => readParameters(client, { stateUpdate, vault }, configured)))
+    known.set(stateUpdate, parameters)
+    return parameters
   })
 }
 

@@ -67,22 +67,30 @@ const postpone = (target: BootstrapPeer | Entry, now: number): void => {
 export class Dialer {
   readonly #options: DialerOptions
   readonly #ports: DialerPorts
-  readonly #bootstrap: ReadonlyArray<BootstrapPeer>
+  #bootstrap: ReadonlyArray<BootstrapPeer> = []
   /** The zones of the bootstrap addresses. */
   readonly #openZones = new Set<Zone>()
   /** The outgoing connections beside those to bootstrap peers. A long list of these leaves half of them. */
-  readonly #places: number
+  #places = 0
   /** By `uptime`. libp2p dates a connection by `Date.now`. */
   readonly #firstSeen = new WeakMap<Connection, number>()
 
   constructor(options: DialerOptions, ports: DialerPorts) {
     this.#options = options
     this.#ports = ports
-    const distinct = new Map(options.bootstrap.map(bootstrapPeerAt).map((it) => [it.peer ?? `${it.address}`, it]))
-    distinct.delete(ports.self)
+    this.stayWith(options.bootstrap)
+  }
+
+  /** Sets the bootstrap peers. A former one becomes a peer like any other. */
+  stayWith(addresses: ReadonlyArray<Multiaddr>): void {
+    const { outbound } = this.#options
+    const peers = addresses.map((address) => this.#bootstrap.find((it) => it.address.equals(address)) ?? bootstrapPeerAt(address))
+    const distinct = new Map(peers.map((it) => [it.peer ?? `${it.address}`, it]))
+    distinct.delete(this.#ports.self)
     this.#bootstrap = [...distinct.values()]
-    this.#places = Math.max(options.outbound - distinct.size, Math.floor(options.outbound / 2))
-    for (const address of options.bootstrap) this.#openZones.add(zoneOf(hostOf(address)))
+    this.#places = Math.max(outbound - distinct.size, Math.floor(outbound / 2))
+    this.#openZones.clear()
+    for (const address of addresses) this.#openZones.add(zoneOf(hostOf(address)))
   }
 
   isBootstrap(peer: PeerId): boolean {

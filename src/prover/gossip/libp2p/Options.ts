@@ -2,7 +2,7 @@
  * Options of the gossip over libp2p.
  */
 import type { PrivateKey } from "@libp2p/interface"
-import type { Duration } from "effect"
+import type { Duration, Stream } from "effect"
 import type { HintDomain } from "../HintSignature.ts"
 import { defaultReception, type ReceptionOptions } from "../Reception.ts"
 import { defaultFetchTimes, type FetchTimes } from "./FetchProtocol.ts"
@@ -20,6 +20,8 @@ export interface Libp2pGossipOptions {
   readonly announce?: ReadonlyArray<string> | undefined
   /** Multiaddresses of peers to stay connected to. Without any, an attacker with many identities can surround the node. */
   readonly bootstrap: ReadonlyArray<string>
+  /** Lists that replace `bootstrap` while the node runs. */
+  readonly laterBootstrap?: Stream.Stream<ReadonlyArray<string>> | undefined
   /** Whether to look for peers on the local network. */
   readonly mdns: boolean
   /** Target number of outgoing connections. */

@@ -57,6 +57,7 @@ export const settingsOf = (options: PlannerOptions, me: Address, proofs: ProofSy
     maxLeaves,
     mergeUpTo: proofs.mergeWork ? Math.min(options.mergeUpTo, maxLeaves) : 0,
     maxAppended: proofs.append?.maxAppended ?? 0,
-    sharing: options.sharing
+    sharing: options.sharing,
+    beyondStop: options.mergeUpTo
   }
 }

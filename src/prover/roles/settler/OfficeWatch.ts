@@ -2,9 +2,10 @@
  * Tells the operator when the validators name a successor of the state update (ST-10), and when the state update in office does not take this
  * node's proofs (ST-11).
  */
-import { Context, Effect, Equal, Option, Schedule, Stream } from "effect"
+import { Context, Effect, Equal, Option, Predicate, Schedule, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
 import type { RollupState } from "../../../chains/l1/RollupState.ts"
+import { findSystemId } from "../../../chains/l1/SystemIds.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import { allSystems, type ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
@@ -41,6 +42,13 @@ export const followOffice = Effect.fnUntraced(function*(ask: (office: Office) =>
   )
 })
 
+/** The id under which the state update in office, or its named successor, takes a system's proofs. */
+export const idOnL1 = (
+  l1: L1["Service"],
+  { id: name, verifyingKeys }: ProofSystem["Service"],
+  successor?: Address
+): Effect.Effect<number | undefined, L1Unavailable> => findSystemId(systemIdOf(l1, name), (id) => l1.takesProofs(id, verifyingKeys, successor))
+
 /** Raises the alarms. */
 export const watchOffice = Effect.gen(function*() {
   const alarms = yield* Alarms
@@ -48,7 +56,7 @@ export const watchOffice = Effect.gen(function*() {
   const systems = [...yield* allSystems, ...yield* SpareSystems]
   const { id } = systems[0]!
   const isAnyTaken = (contract?: Address): Effect.Effect<boolean, L1Unavailable> => {
-    const takes = (system: ProofSystem["Service"]) => l1.takesProofs(systemIdOf(l1, system.id), system.verifyingKeys, contract)
+    const takes = (system: ProofSystem["Service"]) => Effect.map(idOnL1(l1, system, contract), Predicate.isNotUndefined)
     return Effect.map(Effect.findFirst(systems, takes), Option.isSome)
   }
 

@@ -1,0 +1,135 @@
+/**
+ * `join.json` as a running program knows it.
+ *
+ * The problem: a rollup outlives the file that a program has read at its start. But teams also edit the file as a draft,
+ * and a validator that took new sizes from a draft would leave the quorum. So each field has one of three rules:
+ *
+ * | field                                   | a running program                                         |
+ * | --------------------------------------- | --------------------------------------------------------- |
+ * | what an upgrade changes                 | reads it from L1, and ignores the file                    |
+ * | addresses of ledgers, peers, validators | follows the file, because it checks all that they answer  |
+ * | any other                               | keeps its value, and warns                                |
+ *
+ * Example: the team hands over from the validators A and B to B and C, and its file lists C an hour early. The program
+ * goes on asking A and B. When L1 has the new set, it asks B and C, and no longer A.
+ */
+import { Effect, Equal, type FileSystem, Schema, type Scope, type Stream, SubscriptionRef } from "effect"
+import type { ValidatorKey } from "../domain/QuorumCertificate.ts"
+import { ConfigurationUnusable, decodeDocument } from "../platform/config/ConfigurationFile.ts"
+import { changedFields, explainKept, followFile, isAmong } from "../platform/config/FollowedFile.ts"
+import { JoinFile, readJoinDocument } from "./JoinFile.ts"
+import { successorParameters } from "./l1/contracts/DeploymentCheck.ts"
+import { WithBootstrap } from "./Multiaddress.ts"
+
+const ofUpgrade = [...successorParameters, "market.refunds", "market.leadTime"].map((name) => `rollup.parameters.${name}`)
+const onL1 = [...ofUpgrade, "proofSystems", "proving", "rollup.settlementGas"]
+const addresses = ["ledger.url", "bootstrap", "validators"]
+
+const encode = Schema.encodeSync(JoinFile)
+
+const isSameRollup = (one: JoinFile, other: JoinFile): boolean =>
+  one.chainId === other.chainId && one.genesis === other.genesis && one.registry.toLowerCase() === other.registry.toLowerCase()
+
+export interface JoinOptions {
+  /** Fields that this program has no use for, or takes from its operator. */
+  readonly unused?: ReadonlyArray<string>
+  /** Addresses that this program cannot follow. */
+  readonly fixed?: ReadonlyArray<string>
+}
+
+export class RunningJoin {
+  readonly #first: JoinFile
+  readonly #join: SubscriptionRef.SubscriptionRef<JoinFile>
+  /** The addresses in the last file that could be used. */
+  #file: Pick<JoinFile, "bootstrap"> & { readonly [Name in "ledger" | "validators"]?: JoinFile[Name] | undefined }
+  #kept: ReadonlyArray<string> = []
+  /** L1's validators. Undefined until L1 has told them. */
+  #seated: ReadonlyArray<ValidatorKey> | undefined
+  /** Also of former validators, because a reorganisation can take a hand-over back. */
+  readonly #urls: Map<ValidatorKey, string>
+
+  /** It follows no file. */
+  constructor(first: JoinFile) {
+    this.#first = this.#file = first
+    this.#join = Effect.runSync(SubscriptionRef.make(first))
+    this.#urls = new Map(first.validators?.map(({ publicKey, url }) => [publicKey, url]))
+  }
+
+  /** Follows the file until the scope closes. */
+  static readonly follow = Effect.fnUntraced(function*(
+    path: string,
+    first: JoinFile,
+    options: JoinOptions = {}
+  ): Effect.fn.Return<RunningJoin, never, FileSystem.FileSystem | Scope.Scope> {
+    const running = new RunningJoin(first)
+    const read = Effect.gen(function*() {
+      const document = yield* readJoinDocument(path)
+      const file = yield* decodeDocument(JoinFile, document)
+      if (!options.unused?.includes("bootstrap")) yield* decodeDocument(WithBootstrap, document, "ignore")
+      return isSameRollup(file, first) ? file : yield* new ConfigurationUnusable({ path, reason: "it is of another rollup" })
+    })
+    const take = (file: JoinFile) => Effect.map(running.#take(file, options), (kept) => explainKept(path, kept))
+    yield* followFile({ name: "join.json", read, take, alarm: (reason) => ({ _tag: "FileNotFollowed", file: "join.json", reason }) })
+    return running
+  })
+
+  /** The values of the start, with today's addresses. */
+  get join(): JoinFile {
+    return SubscriptionRef.getUnsafe(this.#join)
+  }
+
+  /** The present value, then every change. */
+  get changes(): Stream.Stream<JoinFile> {
+    return SubscriptionRef.changes(this.#join)
+  }
+
+  /** Whether the file has another value by now. No alarm should then advise from the running one. */
+  isDisputed(field: string): boolean {
+    return this.#kept.includes(field)
+  }
+
+  /** Hears which validators L1 has. */
+  seat(keys: ReadonlyArray<ValidatorKey>): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      if (Equal.equals(keys, this.#seated)) return Effect.void
+      this.#seated = keys
+      return this.#update()
+    })
+  }
+
+  #take(file: JoinFile, { fixed = [], unused = [] }: JoinOptions): Effect.Effect<ReadonlyArray<string>> {
+    const canMove = this.#first.ledger !== undefined && file.ledger !== undefined
+    const followed = addresses.filter((name) => !fixed.includes(name) && (canMove || name !== "ledger.url"))
+    const changed = changedFields(encode(this.#first), encode(file))
+    this.#kept = changed.filter((name) => !isAmong([...onL1, ...followed, ...unused], name))
+    const ignores = (name: string): boolean => isAmong([...fixed, ...unused], name)
+    this.#file = {
+      validators: file.validators,
+      bootstrap: (ignores("bootstrap") ? this.#first : file).bootstrap,
+      ledger: ignores("ledger.url") ? undefined : file.ledger
+    }
+    return Effect.as(this.#update(), this.#kept)
+  }
+
+  #validators(): JoinFile["validators"] {
+    const seated = this.#seated
+    if (seated === undefined || this.#first.validators === undefined) return this.#first.validators
+    for (const { publicKey, url } of this.#file.validators ?? []) if (seated.includes(publicKey)) this.#urls.set(publicKey, url)
+    return seated.flatMap((publicKey) => this.#urls.has(publicKey) ? [{ publicKey, url: this.#urls.get(publicKey)! }] : [])
+  }
+
+  #update(): Effect.Effect<void> {
+    const before = this.join
+    const { bootstrap, ledger } = this.#file
+    const validators = this.#validators()
+    const next = new JoinFile({
+      ...before,
+      bootstrap,
+      ...before.ledger && ledger && { ledger: { ...before.ledger, url: ledger.url } },
+      ...validators && { validators }
+    })
+    const moved = changedFields(encode(before), encode(next))
+    if (moved.length === 0) return Effect.void
+    return Effect.andThen(SubscriptionRef.set(this.#join, next), Effect.logInfo(`has new addresses for ${moved.join(" and ")}`))
+  }
+}
