@@ -81,7 +81,7 @@ export interface L1Block {
 }
 
 /** The proof systems that the contracts were deployed with, by name, and their numbers in the contracts' calls (ST-3). */
-export type ProofSystems = Readonly<Record<ProofSystemId, { readonly id: number }>>
+export type ProofSystems = Readonly<Record<ProofSystemId, { readonly id: number; readonly verifyingKeys?: Bytes32 }>>
 
 /** The argument of the contract's state update. */
 export interface Update {

@@ -82,6 +82,15 @@ export const chainConditions = {
         : prepareUpgrade,
     usualCure: `Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: ${prepareUpgrade}`
   }),
+  HostLacksKeys: kind({
+    severity: "warning",
+    meaning: "One of the operator's hosts lacks the proving keys of an upgrade, which others have. " +
+      "After the installation, it proves nothing, and its control roles stop the whole node.",
+    facts: { host: Schema.String },
+    about: "host",
+    message: ({ host }) => `the host ${host} lacks the proving keys of the rollup's upgrade`,
+    cure: () => "Add the new key folder to that host's `proving.keys` or `--keys`, and restart it."
+  }),
   ProofsNotTaken: kind({
     severity: "blocking",
     meaning: "The state update has no verifier for this node's proofs.",

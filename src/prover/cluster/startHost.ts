@@ -4,7 +4,7 @@
 import { Context, type Duration, Effect, Layer, type Redacted } from "effect"
 import type { L1 } from "../../chains/l1/L1.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
-import { alarmed } from "../../platform/process/Loops.ts"
+import { alarmed, superviseLoops } from "../../platform/process/Loops.ts"
 import { type Child, supervise } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { allSystems } from "../../proofs/ProofSystem.ts"
@@ -18,6 +18,7 @@ import { Database } from "../store/Database.ts"
 import * as PostgresDatabase from "../store/PostgresDatabase.ts"
 import { RoleLeases } from "../store/RoleLeases.ts"
 import { ControlHost, controlRole } from "./ControlRoles.ts"
+import { watchHostKeys } from "./HostKeys.ts"
 import { joinCluster, type MembershipOptions } from "./Membership.ts"
 import * as ProvingJob from "./ProvingJob.ts"
 import type { RoleStatus } from "./RoleStatus.ts"
@@ -62,6 +63,7 @@ const startWorker = Effect.fnUntraced(function*(drainWithin: Duration.Input) {
 
 const startControl = Effect.fnUntraced(function*<R>({ beside = [], gossip = Layer.empty, ports }: HostControl<R>) {
   const surroundings = Context.merge(ports, yield* Effect.provideContext(roleSurroundings, ports))
+  yield* Effect.provideContext(superviseLoops({ "watch of the hosts' keys": watchHostKeys }), surroundings)
   const withGossip = ({ name, start }: ControlChild): ControlChild => ({
     name,
     start: Effect.flatMap(Layer.build(gossip), (built) => Effect.provideContext(start, built))

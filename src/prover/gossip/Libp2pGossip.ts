@@ -8,6 +8,7 @@ import { TopicValidatorResult } from "@libp2p/gossipsub"
 import type { Connection, Stream } from "@libp2p/interface"
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { Clock, Effect, FiberSet, Layer, Schema, type Scope, Semaphore } from "effect"
+import { runForEach } from "effect/Stream"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { AddressBook } from "./discovery/AddressBook.ts"
 import { Dialer } from "./discovery/Dialer.ts"
@@ -202,7 +203,7 @@ export const make = Effect.fnUntraced(function*(
 
   const follow = (later: ReadonlyArray<string>) => Effect.map(Effect.forEach(later, parseAddress), (all) => dialer.stayWith(all))
   yield* superviseLoops({
-    ...options.laterBootstrap && { "follower of the bootstrap peers": Stream.runForEach(options.laterBootstrap, follow) },
+    ...options.laterBootstrap && { "follower of the bootstrap peers": runForEach(options.laterBootstrap, follow) },
     "dialer of peers": dialer.run()
   })
 

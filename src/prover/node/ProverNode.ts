@@ -131,7 +131,7 @@ export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | Ro
   child("prover-pool", servers["prover-pool"], Layer.provide(ProverPool.layer, SystemsInUse.forRole)),
   child("tree-planner", servers["tree-planner"], Layer.provide(TreePlanner.layer, SystemsInUse.forRole)),
   child("proof-exchange", servers["proof-exchange"], Layer.provide(exchange, SystemsInUse.forRole)),
-  child("fee-controller", servers["fee-controller"], Layer.provide(FeeController.layer, SystemsInUse.forRole)),
+  child("fee-controller", servers["fee-controller"], FeeController.layer),
   child("settler", servers.settler, Layer.provide(Settler.layer, SystemsInUse.forRole)),
   child("reward-auditor", servers["reward-auditor"], RewardAuditor.layer)
 ]

@@ -78,15 +78,14 @@ export const roleSettings = (
   )
 }
 
-/** The roles' options under the parameters of another state update (ST-10). */
+/** The options of planner and settler under the parameters of another state update (ST-10). */
 export const withParameters = Effect.fnUntraced(function*(
   parameters: ProtocolParameters
-): Effect.fn.Return<Context.Context<SettlerOptions | FeeOptions>, never, SettlerOptions | FeeOptions> {
-  const [planner, settler, fees] = [yield* PlannerOptions, yield* SettlerOptions, yield* FeeOptions]
-  if (parameters === settler.parameters) return Context.make(SettlerOptions, settler).pipe(Context.add(FeeOptions, fees))
+): Effect.fn.Return<Context.Context<SettlerOptions>, never, SettlerOptions> {
+  const [planner, settler] = [yield* PlannerOptions, yield* SettlerOptions]
+  if (parameters === settler.parameters) return Context.make(SettlerOptions, settler)
   const sharing = sharingOf(parameters, planner.sharing?.standsBack ?? true)
   return Context.make(SettlerOptions, { ...settler, parameters }).pipe(
-    Context.add(PlannerOptions, { ...planner, bonus: parameters, sharing }),
-    Context.add(FeeOptions, { ...fees, ...fees.settlement && { settlement: { ...fees.settlement, market: parameters.market } } })
+    Context.add(PlannerOptions, { ...planner, bonus: parameters, sharing })
   )
 })

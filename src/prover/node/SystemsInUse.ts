@@ -13,7 +13,6 @@ import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { allSystems, type ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
-import type { FeeOptions } from "../roles/fees/FeeController.ts"
 import { SettlerOptions } from "../roles/settler/Settler.ts"
 import { followOffice, idOnL1, IsPaused, type Office, SpareSystems } from "../roles/settler/OfficeWatch.ts"
 import type { RollupView } from "../../chains/l1/RollupView.ts"
@@ -21,7 +20,7 @@ import { keysNote, Store } from "../store/Store.ts"
 import { withParameters } from "./RoleSettings.ts"
 
 type System = ProofSystem["Service"]
-type RoleRules = L1 | SettlerOptions | FeeOptions
+type RoleRules = L1 | SettlerOptions
 type Systems = Effect.Success<typeof allSystems>
 
 interface Choice {
@@ -86,8 +85,12 @@ const decide = Effect.fnUntraced(function*(
   const l1 = yield* L1
   const { predecessors, successor, switchedOff } = office
   const parameters = yield* askParameters(l1, office, (yield* SettlerOptions).parameters)
-  // The start has compared a sole system with the first state update, so L1 is asked only if there is another one.
-  const taken = yield* takenOnL1(l1, all, office, all.length > 1 || predecessors > 0 || successor !== null || before.isPaused)
+  const isInFile = ({ id, verifyingKeys }: System): boolean => {
+    return id in l1.proofSystems && (l1.proofSystems[id]!.verifyingKeys ?? verifyingKeys) === verifyingKeys
+  }
+  const hasOthers = oneOfEach(all).length < all.length || !all.every(isInFile)
+  // Until the first decision, the file describes the state update in office.
+  const taken = yield* takenOnL1(l1, all, office, hasOthers || predecessors > 0 || successor !== null || before.isPaused)
   const systems = taken.map(({ system }) => system)
   if (Array.isReadonlyArrayNonEmpty(systems)) {
     // A name that the node lacks keeps its id for messages, unless another system has that id now.

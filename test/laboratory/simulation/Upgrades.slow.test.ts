@@ -3,10 +3,11 @@ import { assert } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Result, Stream } from "effect"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { installSuccessor } from "../../../src/domain/contracts/Succession.ts"
+import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { plannedWait } from "../../../src/domain/source/PlannedWait.ts"
 import { layerNetwork, MemoryNetwork } from "../../../src/laboratory/MemoryGossip.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
-import { layer as layerProofs, modelVerifyingKeys } from "../../../src/laboratory/ModelProofs.ts"
+import { layer as layerProofs, modelProofSystems, modelVerifyingKeys } from "../../../src/laboratory/ModelProofs.ts"
 import { makeOperator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { ProofGossip } from "../../../src/prover/gossip/ProofGossip.ts"
 import { OtherSystems, ProofSystem } from "../../../src/proofs/ProofSystem.ts"
@@ -16,9 +17,9 @@ import { minute, said, until, worldOf } from "./world.ts"
 const accounts = [1, 2, 3].map(simulatedAccount)
 const blockTime = Duration.minutes(2)
 
-const world = (seed, length) => {
+const world = (seed, length, proofSystems = ["groth16"]) => {
   const ledger = { blockTime, length, checkpointInterval: 4 }
-  return Layer.merge(worldOf(seed, { ledger, provers: accounts, chain: { emptyBlocks: Duration.seconds(30) } }), layerNetwork({ seed }))
+  return Layer.merge(worldOf(seed, { ledger, provers: accounts, chain: { proofSystems, emptyBlocks: Duration.seconds(30) } }), layerNetwork({ seed }))
 }
 
 const now = (changes) => Effect.flatMap(Stream.runHead(changes), Effect.fromOption)
@@ -59,6 +60,11 @@ const name = (keys: string, delay: number) =>
 const install = amend((state, at) => {
   const installed = Result.getOrThrow(installSuccessor(state, at))
   return { state: { ...state, ...installed.state }, effects: installed.effects }
+})
+
+const withdraw = amend((state) => {
+  const event = { _tag: "SuccessorNamed", successor: zeroAddress, dueAt: 0n }
+  return { state: { ...state, office: { ...state.office, named: undefined } }, effects: [event] }
 })
 
 const tip = Effect.map(Effect.flatMap(ModelChain, ({ head }) => head), ({ state }) => state.tip.number)
@@ -116,3 +122,50 @@ virtual("a prepared node keeps its proofs through a restart, and follows a reorg
     assert.isEmpty(yield* said("SuccessorInstalled"))
     assert.deepStrictEqual(yield* alarms, ["SuccessorNamed"])
   }).pipe(Effect.provide(world("taken back", 8))))
+
+virtual("a node that gets the keys after the decision goes on with the old ones when the successor is withdrawn", () =>
+  Effect.gen(function*() {
+    yield* name("1", 60 * minute)
+    const { alarms, begun, restart } = yield* startProver(0, ["1"])
+    yield* pass(3 * minute)
+    assert.deepStrictEqual(yield* alarms, ["SuccessorNamed"])
+    yield* withdraw
+    yield* pass(minute)
+    yield* restart
+    yield* until("an update", Effect.map(tip, (number) => number === 4))
+    assert.deepStrictEqual([begun.map(({ block, keys }) => block + keys), yield* alarms], [["1", "2", "3", "4"], []])
+  }).pipe(Effect.provide(world("withdrawn", 4))))
+
+virtual("a node rests while its verifier is off and the successor has other keys, and goes on if that is withdrawn", () =>
+  Effect.gen(function*() {
+    const { begun } = yield* startProver(0, ["1"])
+    yield* name("1", 60 * minute)
+    yield* amend((state) => ({ state: { ...state, systems: new Map() }, effects: [{ _tag: "VerifierSwitchedOff", system: 1 }] }))
+    yield* pass(9 * minute)
+    assert.isEmpty(begun)
+    yield* withdraw
+    yield* pass(4 * minute)
+    assert.lengthOf(begun, 4)
+  }).pipe(Effect.provide(world("switched off", 4))))
+
+virtual("a node takes the successor's order of proof systems and its parameters from L1", () =>
+  Effect.gen(function*() {
+    const { groth16, ultrahonk } = modelProofSystems
+    const node = yield* makeOperator({
+      name: "alice",
+      account: accounts[0],
+      secondProofs: {},
+      settling: { blocksPerUpdate: 4 },
+      // Its file is from before the upgrade, and has the other order.
+      provider: (l1) => ({ ...l1, proofSystems: { groth16: ultrahonk, ultrahonk: groth16 } })
+    })
+    yield* name("", minute)
+    yield* pass(2 * minute)
+    yield* install
+    yield* amend((state) => ({ state: { ...state, parameters: { ...state.parameters, submissionGas: 1_000, targetLag: 1 } }, effects: [] }))
+    yield* node.start
+    yield* until("an update", Effect.map(tip, (number) => number === 4), { within: "30 minutes" })
+    yield* pass(2 * minute)
+    assert.deepStrictEqual((yield* said("StateUpdated")).map(({ system }) => system), [groth16.id])
+    assert.isEmpty(yield* now(node.alarms.changes))
+  }).pipe(Effect.provide(world("another order", 4, ["groth16", "ultrahonk"]))))

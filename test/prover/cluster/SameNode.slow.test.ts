@@ -4,6 +4,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Duration, Effect, FileSystem, Layer, Logger, Predicate, Record, Redacted, Schema, Tracer } from "effect"
+import { createServer } from "node:net"
 import { join } from "node:path"
 import { inspect } from "node:util"
 import { toHex } from "viem"
@@ -20,7 +21,7 @@ import { publicHintKey, voucherData } from "../../../src/prover/gossip/HintSigna
 import { loadIdentity } from "../../../src/prover/gossip/libp2p/Identity.ts"
 import { startNode } from "../../../src/prover/Node.ts"
 import { operatorOf } from "../../../src/prover/node/buildNode.ts"
-import { NodeConfig, nodeFields } from "../../../src/prover/node/NodeConfig.ts"
+import { decodeNodeConfig, NodeConfig, nodeFields } from "../../../src/prover/node/NodeConfig.ts"
 import { hintDomain } from "../../../src/prover/node/Ports.ts"
 import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts"
 import { ask } from "../api/http.ts"
@@ -108,10 +109,21 @@ const unusualSettling = {
   revertUnproven: false
 }
 
+const readOwn = (json: object) => decodeNodeConfig(json, "the test's configuration")
+
+/** A port that notes what its callers say first, and hangs up. */
+const doorbell = Effect.gen(function*() {
+  const bell = { port: (yield* freePorts(1))[0], heard: "" }
+  const server = createServer((socket) => socket.on("error", () => {}).once("data", (bytes) => (bell.heard += bytes, socket.destroy())))
+  yield* Effect.acquireRelease(Effect.sync(() => server.listen(bell.port, "127.0.0.1")), () => Effect.sync(() => server.close()))
+  return bell
+})
+
 /** Starts a first host that only proves. */
 const firstHost = (json: object, database: Redacted.Redacted<string>) => {
   const cluster = { database: Redacted.value(database), name: "first", listen: loopback, roles: ["prover"] }
-  return startNode(decode({ ...json, cluster }), { proofSystem })
+  const config = "join" in json ? readOwn({ ...json, cluster }) : Effect.succeed(decode({ ...json, cluster }))
+  return Effect.flatMap(config, (each) => startNode(each, { proofSystem }))
 }
 
 /** Starts two hosts. The second has all roles, and knows nothing but the database. */
@@ -245,6 +257,24 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
         holds: (all) => all.some(({ code }) => code === "SignatureMissing")
       })
     }))
+
+  for (const hosts of [1, 2]) {
+    it.effect(`a node on ${hosts} hosts follows the ledger and the peers in a new join.json`, () =>
+      Effect.gen(function*() {
+        const { deployment, json: { gossip: { bootstrap, ...gossip }, l1, ledger, ...own } } = yield* unusual
+        const fs = yield* FileSystem.FileSystem
+        const write = (addresses: object) => {
+          const file = { ...leastJoin, ...Schema.encodeSync(Deployment)(deployment), proving: { keys: [] }, ...addresses }
+          return fs.writeFileString(l1.addressesFile, JSON.stringify(file))
+        }
+        yield* write({ ledger, bootstrap })
+        const json = { ...own, l1, gossip: { ...gossip, mdns: false }, join: l1.addressesFile }
+        yield* hosts === 1 ? startNode(yield* readOwn(json), { proofSystem }) : twoHosts(json)
+        const [server, peer] = [yield* doorbell, yield* doorbell]
+        yield* write({ ledger: { url: `http://127.0.0.1:${server.port}` }, bootstrap: [`/ip4/127.0.0.1/tcp/${peer.port}`] })
+        yield* until("both are called", () => server.heard.includes("GET /genesis") && peer.heard.includes("multistream"), { within: "1 minute" })
+      }))
+  }
 
   it.effect("the first host refuses the database of another rollup, and leaves its configuration", () =>
     Effect.gen(function*() {

@@ -4,7 +4,7 @@ import { copyFileSync, existsSync, writeFileSync } from "node:fs"
 import { readHeadAndFees } from "../../../src/rollup/posting/PostingGetters.ts"
 import { lignumHere } from "../../cli/lignum.ts"
 import { entries } from "../deciding.ts"
-import { deployed, fees, freshNode, prover, team, withSource } from "./deployed.ts"
+import { deployed, fees, freshNode, parametersSeenWith, prover, team, withSource } from "./deployed.ts"
 
 deployed(
   "CP-3: three of four validators hand over",
@@ -87,6 +87,7 @@ deployed("ST-10: an upgrade installs another program, and pays no block twice", 
   for (const _ of [1, 2]) await ok(deciding)
   assert.deepStrictEqual([json("join.json"), await sent(), existsSync(at("join.next.json"))], [next, before + 4, false])
   assert.include(await ok(checking()), "those of the successor")
+  assert.deepStrictEqual(await parametersSeenWith(url, old), next.rollup.parameters)
   assert.include(await refused(checking("old.json")), "writes the new join.json")
   // As if a stranger had installed the successor.
   copyFileSync(at("old.json"), at("addresses.json"))

@@ -5,6 +5,7 @@ import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import { RollupView } from "../../../src/chains/l1/RollupView.ts"
+import { askParameters } from "../../../src/chains/l1/RulesInOffice.ts"
 import { Checkpoint, encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
 import { contractsCheck } from "../../../src/prover/checks/L1Checks.ts"
@@ -59,6 +60,15 @@ export const freshNode = (url, json) => {
     const snapshot = yield* l1.stateAt(view.block)
     assert.deepStrictEqual([snapshot.tip, snapshot.switchedOff], [view.tip, view.switchedOff])
     return { tip: view.tip.number, proves: yield* l1.takesProofs(1, deployment.proofSystems["stand-in"].verifyingKeys) }
+  }).pipe(Effect.provide(layerView({ deployment, url }, account)), Effect.runPromise)
+}
+
+/** The parameters by which a node with a `join.json` works. */
+export const parametersSeenWith = (url, json) => {
+  const deployment = Schema.decodeSync(JoinFile)(json)
+  return Effect.gen(function*() {
+    const parameters = yield* askParameters(yield* L1, yield* (yield* RollupView).present, deployment.rollup.parameters)
+    return Schema.encodeSync(JoinFile.fields.rollup.fields.parameters)(parameters)
   }).pipe(Effect.provide(layerView({ deployment, url }, account)), Effect.runPromise)
 }
 

@@ -6,6 +6,7 @@ import { Context, Duration, Effect, Equal, Layer, Option, Schema, Stream, Subscr
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, cappedGas, ProverGas, ProverPrice, sumOf } from "../../../domain/Amount.ts"
 import { type Header, isGenesis } from "../../../domain/Block.ts"
+import { L1 } from "../../../chains/l1/L1.ts"
 import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
 import type { PriceRule } from "../../../domain/fees/ProverPrice.ts"
 import { Flagging, type LowMargin, nextLowMargin } from "../../../domain/fees/FlagPolicy.ts"
@@ -97,6 +98,7 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
       const fibers = yield* RoleFibers
       let newest: Header | undefined
       let tip = BlockNumber.make(0)
+      let isUpgraded = false
       const unproven = new Map<number, ProverGas>()
       let low: LowMargin | undefined
       let flagging: Flagging | null = null
@@ -142,6 +144,7 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
         yield* reader.start(certifiedBlocks(first))
         yield* fibers.fork(Stream.runForEach(watcher.changes(), (seen) => {
           tip = seen.tip.number
+          isUpgraded = (seen.predecessors ?? 0) > 0
           for (const number of unproven.keys()) if (number <= tip) unproven.delete(number)
           return Effect.andThen(reader.hear(certifiedBlocks(seen)), publish)
         }))
@@ -165,6 +168,12 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
       }
 
       const settlementGas = options.settlement && (yield* makeGasMeter(options.settlement.gas))
+      const deployedRules = Option.getOrUndefined(yield* Effect.serviceOption(L1))?.deployedRules
+      /** A successor may refund other gas (ST-10). */
+      const marketInOffice = Effect.suspend(() => {
+        const configured = options.settlement?.market
+        return isUpgraded && configured && deployedRules ? Effect.orElseSucceed(deployedRules, () => configured) : Effect.succeed(configured)
+      })
       const answer = Effect.fn("FeeController.quote")(function*(
         asked: {
           readonly proverGas: ProverGas
@@ -191,7 +200,7 @@ export class FeeController extends Context.Service<FeeController, RoleShape<type
           },
           {
             ...(execution === undefined ? {} : { execution: { gas: asked.executionGas ?? execution.gas, price: execution.price } }),
-            ...(gas === undefined || Option.isNone(l1GasPrice) ? {} : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: settlement?.market } })
+            ...(gas === undefined || Option.isNone(l1GasPrice) ? {} : { settlement: { gas, l1GasPrice: l1GasPrice.value, market: yield* marketInOffice } })
           }
         )
       })

@@ -107,9 +107,11 @@ export const runningProofs = ({ hosts }: JobsView): ReadonlyArray<RunningProof> 
     )
   )
 
-const statusOf = (view: JobsView): PoolStatus => {
+/** @param system the one in use. Hosts without its keys add no capacity, unless that would hide the jobs that no host can do. */
+const statusOf = (view: JobsView, system: string): PoolStatus => {
   const { counts, hosts } = view
-  const capacity = hosts.reduce((sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)), 0)
+  const able = hosts.filter(({ can }) => can.proofSystems.includes(system))
+  const capacity = (able.length > 0 ? able : hosts).reduce((sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)), 0)
   return new PoolStatus({
     capacity,
     hosts: hosts.map(({ can: { forUpdates = 0, slots }, draining, name }) => ({ name, slots, ...(forUpdates > 0 && { forUpdates }), draining })),
@@ -205,7 +207,7 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
           const isYoung = (yield* uptime) < startedAt + turnGrace
           yield* forgetSettled(jobs, requests, upTo, isYoung ? yield* askedBlocks(parts) : [])
         }),
-        changes: () => Stream.map(jobs.changes, statusOf)
+        changes: () => Stream.map(jobs.changes, (view) => statusOf(view, proofSystemOf(systems[0])))
       })
     })
   )
