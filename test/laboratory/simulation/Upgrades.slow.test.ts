@@ -130,7 +130,7 @@ virtual("a node that gets the keys after the decision goes on with the old ones 
     yield* pass(3 * minute)
     assert.deepStrictEqual(yield* alarms, ["SuccessorNamed"])
     yield* withdraw
-    yield* pass(minute)
+    yield* pass(2 * minute)
     yield* restart
     yield* until("an update", Effect.map(tip, (number) => number === 4))
     assert.deepStrictEqual([begun.map(({ block, keys }) => block + keys), yield* alarms], [["1", "2", "3", "4"], []])
