@@ -2,6 +2,14 @@
 groups:
   - name: lignum
     rules:
+      - alert: LignumFileNotFollowed
+        expr: "lignum_condition{code=\"FileNotFollowed\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "`join.json` or `rollup.json` cannot be read, or has a change that a running program does not follow. The program keeps the values that it had."
+          description: "If the change is meant, complete the file and restart the program. If not, restore the file."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumNotRegistered
         expr: "lignum_condition{code=\"NotRegistered\"} == 1"
         labels:
@@ -136,7 +144,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has."
-          description: "Check that the rollup's validators or its sequencer answer at `ledger.url`. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+          description: "Check that the rollup's validators or its sequencer answer at `ledger.url`. If the address has changed, get the new `join.json`. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerContradicted
         expr: "lignum_condition{code=\"LedgerContradicted\"} == 1"
@@ -241,6 +249,14 @@ groups:
         annotations:
           summary: "A contract is named that replaces the state update. The node follows it by itself."
           description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumHostLacksKeys
+        expr: "lignum_condition{code=\"HostLacksKeys\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "One of the operator's hosts lacks the proving keys of an upgrade, which others have. After the installation, it proves nothing, and its control roles stop the whole node."
+          description: "Add the new key folder to that host's `proving.keys` or `--keys`, and restart it."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofsNotTaken
         expr: "lignum_condition{code=\"ProofsNotTaken\"} == 1"
@@ -536,7 +552,7 @@ groups:
           severity: warning
         annotations:
           summary: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly."
-          description: "Tell its operator. If it does not come back, replace it with `lignum propose hand-over`."
+          description: "Tell its operator. If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTermsDiffer
         expr: "lignum_condition{code=\"TermsDiffer\"} == 1"
@@ -632,7 +648,7 @@ groups:
           severity: warning
         annotations:
           summary: "A contract is named that replaces the state update, and it is not installed yet."
-          description: "If that is planned, give the provers the new `join.json`. If not, withdraw it: see docs/rollup/decisions.md."
+          description: "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
         expr: "lignum_condition{code=\"CheckpointsStalled\"} == 1"
