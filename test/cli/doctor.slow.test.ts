@@ -117,7 +117,7 @@ describe("lignum doctor", () => {
             code: "ProviderFailing",
             atStart: true,
             plant: () => set("l1.url", [url, nowhere]),
-            cure: [/name another one in l1\.url/, () => set("l1.url", [url, url])]
+            cure: [/name another one in `l1\.url/, () => set("l1.url", [url, url])]
           },
           {
             code: "ChainDiffers",
@@ -141,7 +141,7 @@ describe("lignum doctor", () => {
             code: "LedgerUnavailable",
             atStart: true,
             plant: () => set("ledger", { url: nowhere }),
-            cure: [/`ledger\.url` is its address/, () => set("ledger", { url: ledger })]
+            cure: [/answers? at `ledger\.url`/, () => set("ledger", { url: ledger })]
           },
           {
             code: "LedgerForeign",
