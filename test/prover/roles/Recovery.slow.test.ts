@@ -111,7 +111,7 @@ describe("a wrong witness", () => {
       yield* node.start
       yield* pass("150 seconds")
       // The planner starts over, and asks for the running proof again.
-      yield* (yield* Store).dropProofs([])
+      yield* Context.get(node.services, Store).dropProofs([])
       yield* recovers(node, 3)
     })
   }

@@ -18,7 +18,7 @@ import { connectRoles, startRoles } from "../../../src/prover/node/ProverNode.ts
 import { PlannerOptions } from "../../../src/prover/roles/planner/TreePlanner.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
-import { modelPorts } from "./model.ts"
+import { portsWithoutTables } from "./model.ts"
 
 /** L1 takes the proofs of build 0. Every other build makes other bytes, and accepts only its own. */
 export const inBuild = (build, proof) => {
@@ -142,4 +142,4 @@ export const withNode = (name, { merges = false }, test: (node: FaultyNode) => G
       yield* Effect.forkScoped(Effect.forever(Effect.delay((yield* ModelChain).mine, "1 minute")))
       const planning = { ...yield* PlannerOptions, mergeUpTo: merges ? 4 : 0 }
       yield* Effect.provideService(Effect.ensuring(Effect.gen(() => test(node)), node.stop), PlannerOptions, planning)
-    }).pipe(Effect.provide(modelPorts)) as Effect.Effect<void, unknown, Scope.Scope>)
+    }).pipe(Effect.provide(portsWithoutTables)) as Effect.Effect<void, unknown, Scope.Scope>)

@@ -16,6 +16,8 @@ import type { Call, L1 } from "../../../src/chains/l1/L1.ts"
 import { devnetPriceRule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import type { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import type { ProofSystem, ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
+import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
+import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
 import { embeddedStore } from "../../../src/prover/node/EmbeddedStore.ts"
 import { FeeOptions } from "../../../src/prover/roles/fees/FeeController.ts"
 import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
@@ -214,17 +216,23 @@ const world: Layer.Layer<Knobs | L1 | LedgerSource | ProofSystem | ModelChain.Mo
   Layer.provideMerge(Layer.merge(l1, ModelProofs.layer()))
 )
 
+const portsWith = <A, E>(store: Layer.Layer<A, E, ProofSystem>) =>
+  Layer.mergeAll(
+    Layer.provideMerge(store, world),
+    Layer.succeed(SettlerOptions, modelSettling),
+    Layer.succeed(CertificateCheck, checkCertificate),
+    Layer.succeed(FeeOptions, {
+      rule: devnetPriceRule,
+      blockGas: ProverGas.make(32_000n),
+      settlement: {
+        gas: { update: 300_000n, block: 60_000n, checkpoint: 200_000n, blocksPerUpdate: 3, blocksPerCheckpoint: checkpointInterval },
+        l1GasPrice: Effect.succeed(Option.some(7n))
+      }
+    })
+  )
+
 /** Everything that a node stands on, in memory. */
-export const modelPorts = Layer.mergeAll(
-  Layer.provideMerge(embeddedStore(":memory:"), world),
-  Layer.succeed(SettlerOptions, modelSettling),
-  Layer.succeed(CertificateCheck, checkCertificate),
-  Layer.succeed(FeeOptions, {
-    rule: devnetPriceRule,
-    blockGas: ProverGas.make(32_000n),
-    settlement: {
-      gas: { update: 300_000n, block: 60_000n, checkpoint: 200_000n, blocksPerUpdate: 3, blocksPerCheckpoint: checkpointInterval },
-      l1GasPrice: Effect.succeed(Option.some(7n))
-    }
-  })
-)
+export const modelPorts = portsWith(embeddedStore(":memory:"))
+
+/** The same for a node that opens its tables itself. A second queue of jobs would take an idle host for dead. */
+export const portsWithoutTables = portsWith(Layer.provide(SqliteDatabase.layer, layerSqlite(":memory:")))
