@@ -109,8 +109,10 @@ export class Validator extends Context.Service<Validator, {
 const withoutKey = Effect.fail({ message: "it runs without --key-file, and signs nothing" })
 
 /** Whether an alarm keeps this validator from signing further batches. Those of the whole rollup do not. */
-const isTrouble = ({ cause, severity }: Alarm): boolean =>
-  cause._tag === "StepFailing" ? cause.step === makingBatches : severity !== "warning" && !(cause._tag in watchingConditions)
+const isTrouble = ({ cause, severity }: Alarm): boolean => {
+  if (cause._tag === "StepFailing") return cause.step === makingBatches
+  return cause._tag === "RevertNotFinal" || (severity !== "warning" && !(cause._tag in watchingConditions))
+}
 
 const make = Effect.fnUntraced(function*(
   { batches, join, providers = "", readTerms, restartAt: restart, running, signal, signing, source, witnesses: folder }: ValidatorParts,

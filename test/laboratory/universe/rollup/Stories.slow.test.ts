@@ -136,7 +136,7 @@ const heavy = { _tag: "HeavyBlocks", at: 130, lasts: 40 }
 test("a batch is too large: the team changes the terms, the governor reverts it, and no validator calls its node forked", async () => {
   const log = await play({ faults: [heavy], governor: true })
   assert.deepStrictEqual(proceduresIn(log), ["cut smaller batches", "revert early"])
-  assert.match(log, /EARLY REVERT[^]*: revert by …0001[^]*as soon as L1 has finalized its revert[^]*by the changed terms[^]*all is well/)
+  assert.match(log, /EARLY REVERT[^]*: revert by …0001[^]*poster-1 .*as soon as L1 has finalized its revert[^]*by the changed terms[^]*all is well/)
   assert.notMatch(log, /forked|: announce by/)
 })
 
