@@ -91,9 +91,9 @@ export const modelGetters = (chain: Chain): PostingGetters["Service"] => ({
     }),
   officeAt: (number) =>
     Effect.map(blockAt(chain, number), ({ state, timestamp }) => {
-      const { proofDeadline, turnLength } = state.parameters
+      const { proofDeadline, successionDelay, turnLength } = state.parameters
       const seen = { ...observe(state, timestamp, []), proofDeadline: BigInt(proofDeadline), turnLength: BigInt(turnLength) }
-      return { stateUpdate: seen.stateUpdate, isRevertEarly: isRevertEarly(seen), namesWindDown: false }
+      return { stateUpdate: seen.stateUpdate, isRevertEarly: isRevertEarly(seen), namesWindDown: false, successionDelay }
     }),
   validators: Effect.map(chain.blocks, validatorsIn),
   numberOf: (id) => Effect.map(chain.head, ({ state }) => state.registry.records.get(id)?.number ?? 0),

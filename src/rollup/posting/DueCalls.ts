@@ -5,9 +5,9 @@
  * An ordinary revert stays with the provers' nodes, which first try to save the blocks. A call that fails holds up no
  * checkpoint: it raises an alarm, and is tried again.
  */
-import { Duration, Effect } from "effect"
+import { Data, Duration, Effect } from "effect"
 import { encodeFunctionData } from "viem"
-import { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
+import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { Transaction } from "../../chains/l1/account/L1Account.ts"
 import { TxManager } from "../../chains/l1/account/TxManager.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
@@ -18,7 +18,7 @@ import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { timeOf } from "../decisions/Proposal.ts"
 import { type PosterState, viewWhere } from "./PosterState.ts"
-import { PostingGetters } from "./PostingGetters.ts"
+import { type Office, PostingGetters } from "./PostingGetters.ts"
 
 export interface DueOptions {
   /** The successor to install when it is due. No other one is, because stolen keys may have named it. */
@@ -43,8 +43,13 @@ const steps = { revert: "carry out the early revert", install: "install the succ
 
 type Due = keyof typeof steps
 
-const windsDown = "that contract winds the rollup down. Install it with `lignum decide`, which first looks for " +
-  "unsettled blocks"
+class NotInstalled extends Data.TaggedError("NotInstalled")<{ readonly message: string }> {}
+
+const whyNotInstalled = ({ namesWindDown, successionDelay }: Office, { block, successor }: Rollup): string | undefined => {
+  const endsAt = Number(successor?.dueAt) + successionDelay
+  if (block.timestamp > endsAt) return `the time for that ended at ${timeOf(endsAt)}. Propose the upgrade again, or remove --install`
+  return namesWindDown ? "it winds the rollup down. Install it with `lignum decide`, which first looks for unsettled blocks" : undefined
+}
 
 const headStartSeconds = 60n
 
@@ -110,10 +115,11 @@ export class DueCalls {
     ]
   }
 
-  readonly #offer = Effect.fnUntraced(function*(this: DueCalls, due: Due, { nonce, seen }: PosterState): Sending<L1StepFailed> {
+  readonly #offer = Effect.fnUntraced(function*(this: DueCalls, due: Due, { nonce, seen }: PosterState): Sending<L1StepFailed | NotInstalled> {
     const office = yield* (yield* PostingGetters).officeAt(seen.block.number)
     if (due === "revert" && !office.isRevertEarly) return false
-    if (due === "install" && office.namesWindDown) return yield* new L1StepFailed({ step: "--install", reason: windsDown })
+    const reason = due === "install" ? whyNotInstalled(office, seen) : undefined
+    if (reason !== undefined) return yield* new NotInstalled({ message: reason })
     const transaction = due === "install" ? installCall(this.#registry) : revertCall(office.stateUpdate, seen)
     if (transaction === undefined) return false
     const step = due === "install" ? `installing ${this.#options.install}` : `reverting the checkpoints after ${seen.tip.number}`

@@ -68,19 +68,23 @@ export const readFundRules = async (client: PublicClient, deployment: Deployment
   return hasFund({ market }) ? market : undefined
 }
 
-/** What the decisions of the moment are. */
+/** What a poster needs to know before it completes a decision. */
 export interface Office {
   readonly stateUpdate: Address
   /** Whether a revert is announced that only the governor can have announced (CP-7). */
   readonly isRevertEarly: boolean
   readonly namesWindDown: boolean
+  /** In seconds. */
+  readonly successionDelay: number
 }
 
 const readOffice = async (client: PublicClient, deployment: Deployment, block: number): Promise<Office> => {
-  const { stateUpdate, successor } = await readAt(client, block, Struct.pick(registryGetters(deployment), ["stateUpdate", "successor"]))
+  const wanted = Struct.pick(registryGetters(deployment), ["stateUpdate", "successor", "successionDelay"])
+  const { stateUpdate, successionDelay, successor } = await readAt(client, block, wanted)
   const times = Struct.pick(stateUpdateGetters(stateUpdate), ["idleSince", "revertDueAt", "turnLength", "proofDeadline"])
   return {
     stateUpdate,
+    successionDelay,
     isRevertEarly: isRevertEarly(await readAt(client, block, times)),
     namesWindDown: successor !== null && await isWindDown(client, successor.contract)
   }

@@ -146,6 +146,11 @@ test("the poster installs the successor when it is due, and a prepared prover go
   assert.lengthOf(log.match(/: install by/g), 1)
 })
 
+test("the posters are down until the upgrade has expired, say so, and go on with checkpoints", async () => {
+  const faults = [{ _tag: "Upgrade", at: 5, parties: [] }, { _tag: "Kill", at: 0, lasts: 250, parties: posterNames }]
+  assert.match(await play({ faults, traffic: [{ at: 300, lasts: 30, how: "double" }] }), /checkpoint \d+ by[^]*Propose the upgrade again[^]* TEAM +give up the upgrade[^]*all is well/)
+})
+
 test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))
 
 test("the chain goes on between a cut's signature and its checkpoint, and no prover raises an alarm", async () => {

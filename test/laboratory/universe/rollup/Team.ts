@@ -61,6 +61,7 @@ export class Team {
       "restart the ledger": (blocks) => this.#restartLedger(blocks),
       "cut smaller batches": () => this.#cutSmaller(),
       "revert early": (blocks) => this.#revertEarly(blocks),
+      "give up the upgrade": () => this.#giveUpUpgrade(),
       "accept the debt": () => this.#acceptDebt(),
       "raise the limit on payments": () => this.#raiseLimit()
     }
@@ -175,6 +176,13 @@ export class Team {
     // L1 may change between the team's steps, and the commands then say so.
     const note = ({ message }) => Effect.sync(() => this.#world.journal.write("review", message))
     return Effect.succeed(Effect.catchTag(this.#decisions.revert(from), ["DecisionRefused", "ProviderError"], note))
+  }
+
+  #giveUpUpgrade() {
+    const { posters } = this.#parties
+    const isLate = posters.some(({ alarms }) => alarms.some(({ message }) => message.includes("remove --install")))
+    const removing = Effect.sync(() => this.#world.team.install = undefined)
+    return Effect.succeed(isLate ? Effect.andThen(removing, restart(posters)) : undefined)
   }
 
   #acceptDebt() {
