@@ -148,10 +148,9 @@ test("the poster installs the successor when it is due, and a prepared prover go
 
 test("the posters are down until the upgrade has expired, say so, and go on with checkpoints", async () => {
   const faults = [{ _tag: "Upgrade", at: 5, parties: [] }, { _tag: "Kill", at: 0, lasts: 250, parties: posterNames }]
-  assert.match(
-    await play({ faults, traffic: [{ at: 300, lasts: 30, how: "double" }] }),
-    /checkpoint \d+ by[^]*Propose the upgrade again[^]* TEAM +give up the upgrade[^]*all is well/
-  )
+  const log = await play({ faults, traffic: [{ at: 300, lasts: 30, how: "double" }] })
+  assert.match(log, /checkpoint \d+ by[^]*cannot install the successor/)
+  assert.deepStrictEqual(proceduresIn(log), ["give up the upgrade"])
 })
 
 test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(rollupPlanOf(seed)))
