@@ -40,7 +40,7 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
   return [
     "",
     ...table([
-      ["proofs", keys ?? "STAND-INS, which execute nothing. Name your key folder with --keys"],
+      ["proofs", keys ?? "MOCKS, which execute nothing. Name your key folder with --keys"],
       ["chain", `from block ${source.start.height + 1} on, ${finalityText(source)}`],
       ["L1", l1],
       ...[watch, post, ...validators, ...provers].map((server) => [server.name, urlOf(server)]),
@@ -110,7 +110,7 @@ const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSou
 const needsOfRealProofs = (findings: ReadonlyArray<SourceFinding>): string => {
   const lacks = findings.flatMap((finding) => "cure" in finding ? [finding.subject] : [])
   const verdict = lacks.length === 0 ? "" : ` These checks fail for your node: ${lacks.join(", ")}.`
-  return "real proofs would need Ethereum's rules, and witnesses from the node's `debug` API. Stand-ins need neither." +
+  return "real proofs would need Ethereum's rules, and witnesses from the node's `debug` API. Mock proofs need neither." +
     `${verdict} \`lignum check source\` says how to set a node up`
 }
 

@@ -43,7 +43,7 @@ export const chainConditions = {
     meaning: "The registry took checkpoints whose certificates fail this node's check.",
     facts: { checkpoints: Schema.Array(BlockNumber) },
     message: ({ checkpoints }) => `L1 registered checkpoints whose certificates do not hold: ${checkpoints.join(", ")}`,
-    cure: (_, { self }) => `Stop settling, and ask the rollup's operators: the registry or this ${self} is wrong about who validates.`
+    cure: (_, { self }) => `Stop the ${self}, and ask the rollup's team: the registry or this ${self} is wrong about who validates.`
   }),
   ClockOff: kind({
     severity: "warning",
@@ -58,7 +58,7 @@ export const chainConditions = {
     meaning: "Balances or credits on L1 are not what events and rules say.",
     facts: { differences: Schema.Array(Difference) },
     message: ({ differences }) => differences.map(explainDifference).join("; "),
-    cure: () => "Stop settling, and report it with the log: the contracts, L1's answers or this node are wrong about money."
+    cure: () => "Stop the node, and send its log to lignum's maintainers: the contracts, L1's answers or this node are wrong about money."
   }),
   SettlementFundLow: kind({
     severity: "warning",
@@ -70,11 +70,11 @@ export const chainConditions = {
   }),
   SuccessorNamed: kind({
     severity: "warning",
-    meaning: "A contract is named that replaces the state update. The node follows it by itself.",
+    meaning: "The rollup has decided to replace the contract that verifies proofs. The node follows the new one by itself, if it has its proving keys.",
     /** `dueAt` is an L1 time in seconds. */
     facts: { contract: Address, dueAt: Schema.BigIntFromString, takesProofs: Schema.Boolean },
     message: ({ contract, dueAt, takesProofs }) =>
-      `a decision replaces the state update by ${contract}, from ${new Date(1_000 * Number(dueAt)).toISOString()} on; it ` +
+      `an upgrade replaces the contract that verifies proofs by ${contract}, from ${new Date(1_000 * Number(dueAt)).toISOString()} on; it ` +
       (takesProofs ? "takes this node's proofs" : "does not take this node's proofs"),
     cure: ({ takesProofs }) =>
       takesProofs
@@ -93,9 +93,9 @@ export const chainConditions = {
   }),
   ProofsNotTaken: kind({
     severity: "blocking",
-    meaning: "The state update has no verifier for this node's proofs.",
+    meaning: "L1 has no verifier for this node's proofs, as after an upgrade to other proving keys.",
     facts: { system: Schema.String },
-    message: ({ system }) => `the state update on L1 does not take this node's ${system} proofs: the verifier is switched off, or it has other keys`,
+    message: ({ system }) => `L1 does not take this node's ${system} proofs: the verifier is switched off, or it has other keys`,
     cure: () =>
       "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
       "and restart the node. Until then, this node settles nothing."

@@ -135,12 +135,12 @@ export const validatingConditions = {
     message: ({ batch, reason }) => `L1's batch ${batch} differs from this validator's: ${reason}`,
     cure: () =>
       "Tell the team, and approve no upgrade that resumes at this batch. If other validators say the same, follow " +
-      "\"Recover from stolen keys\" in docs/rollup/decisions.md, or \"Recover from a false tip\" if L1 has settled " +
+      "\"Recover from stolen keys\" in docs/rollup/decisions.md, or \"Recover from a false block\" if L1 has settled " +
       "another blockHash. If only this validator differs, delete its batches.db, and keep signed.db."
   }),
   TotalsTooLow: kind({
     severity: "blocking",
-    meaning: "L1 counts more prover fees or gas up to its tip than the ledger has, so it refuses every update. " +
+    meaning: "L1 counts more prover fees or gas for the settled batches than the validator does, so it refuses every update. " +
       "The validator signs nothing.",
     facts: { ...facts, next: Schema.Int },
     message: ({ next, reason }) => withNext(`no further batch can settle: at the settled batch, ${reason}`, next),

@@ -37,17 +37,19 @@ export const watchingConditions = {
     message: ({ blocks, lag, within }, { many }) => {
       return `the backlog has grown by ${blocks} ${many} in ${spanText(within)}, and the lag is ${spanText(lag)}`
     },
-    cure: () => "Ask the provers what `lignum status` says. Busy workers need help, and idle ones a higher price or larger updates."
+    cure: () =>
+      "Ask the provers what `lignum status` says. If their machines are busy, add provers. If they are idle, raise the price, or have them settle more blocks at once."
   }),
   TurnsNear: kind({
     severity: "warning",
-    meaning: "Blocks have waited for an update for half of `idleFallback`. The alarm stays on during the turns.",
+    meaning:
+      "No prover has settled the waiting blocks for half of `idleFallback`, 5 hours by default. After that time, L1 offers a bounty to one prover after another. The alarm stays on during those turns.",
     facts: { idle: Schema.Finite, left: Schema.Finite },
     message: ({ idle, left }, { many }) => {
       const turns = left > 0 ? `begin ${when(left)}` : "have begun"
       return `no prover has settled the waiting ${many} for ${spanText(idle)}: turns ${turns}`
     },
-    cure: () => "Check that the ledger answers and that the price covers the provers' cost. Ask them what `lignum status` says."
+    cure: () => "Check that provers can reach the validators or the sequencer, and that the price covers their cost. Ask them what `lignum status` says."
   }),
   EarlyRevert: kind({
     severity: "warning",
@@ -60,7 +62,7 @@ export const watchingConditions = {
   }),
   RevertNear: kind({
     severity: "blocking",
-    meaning: "Half of the time from the first turn to `proofDeadline` has passed without an update, or a revert is announced.",
+    meaning: "Nothing has settled for so long, 14.5 hours by default, that L1 may soon drop the unsettled checkpoints. Or such a revert is announced.",
     facts: { tip: Schema.Int, left: Schema.Finite, isAnnounced: Schema.Boolean },
     message: ({ isAnnounced, left, tip }, { one }) =>
       (isAnnounced ? "a revert is announced: " : "") +
@@ -78,10 +80,10 @@ export const watchingConditions = {
   }),
   SuccessorPending: kind({
     severity: "warning",
-    meaning: "A contract is named that replaces the state update, and it is not installed yet.",
+    meaning: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet.",
     facts: { contract: Address, left: Schema.Finite, skipsProofsTo: Schema.optionalKey(Schema.Int) },
     message: ({ contract, left, skipsProofsTo }, { one }) =>
-      `a decision has named ${contract} as the next state update: anyone can install it ${when(left)}` +
+      `a decision has named ${contract} as the next contract that verifies proofs: anyone can install it ${when(left)}` +
       (skipsProofsTo === undefined ? "" : `. It skips the proofs up to ${one} ${skipsProofsTo}`),
     cure: () => "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md."
   }),

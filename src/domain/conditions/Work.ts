@@ -13,15 +13,15 @@ export const workConditions = {
     severity: "blocking",
     meaning: "Checkpoints wait, nothing brings the next update closer, and no other alarm explains it.",
     facts: { tip: BlockNumber, reason: Schema.String, cure: Schema.String },
-    message: ({ reason, tip }, { one }) => `checkpoints wait, and the tip stays at ${one} ${tip}: ${reason}`,
+    message: ({ reason, tip }, { one }) => `checkpoints wait, and settlement stays at ${one} ${tip}: ${reason}`,
     cure: ({ cure }) => cure,
     usualCure: "Do what the alarm says. It names what the node waits for."
   }),
   JobQuarantined: kind({
     severity: "blocking",
-    meaning: "A job has failed for good or too often, and the tip cannot pass its block without it.",
+    meaning: "A proof has failed for good or too often, so the node tries it only now and then. Its block and all later ones cannot settle without it.",
     facts: { job: Schema.String, subject: Schema.String, failure: Schema.String },
-    message: ({ failure, subject }) => `${subject} is quarantined, and the tip cannot pass it: ${failure}`,
+    message: ({ failure, subject }) => `${subject} is quarantined, and settlement cannot pass it: ${failure}`,
     cure: ({ job }) =>
       "Fix what the failure names: the prover, or the ledger that served the witness. " +
       "The node tries again every few minutes. " +
@@ -57,7 +57,7 @@ export const workConditions = {
   }),
   CheckpointTooFar: kind({
     severity: "blocking",
-    meaning: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible.",
+    meaning: "The next checkpoint is more blocks away than one settlement transaction can cover, so nothing can settle.",
     facts: { system: Schema.String, distance: Schema.Int, maxBlocks: Schema.Int, maxHeaders: Schema.Int },
     message: ({ distance, maxBlocks, maxHeaders, system }, { many }) =>
       `a checkpoint is ${distance} ${many} away, and an update of ${system} reaches ${maxBlocks} ${many} and ${maxHeaders} headers`,
@@ -74,7 +74,7 @@ export const workConditions = {
   }),
   ProofsReplaced: kind({
     severity: "warning",
-    meaning: "Another prover settles its own proofs in place of this node's. The node stands back: it proves only blocks that wait.",
+    meaning: "Another prover settles its own proofs in place of this node's. To save money, the node proves only blocks that are late.",
     facts: { proofs: Schema.Int, paid: Schema.Int, updates: Schema.Int },
     message: ({ paid, proofs, updates }, { many }) =>
       `L1 paid for ${paid} of this node's ${proofs} proofs in ${updates} updates, so the node stands back and proves only ${many} that wait`,
@@ -90,7 +90,8 @@ export const workConditions = {
   }),
   LeaderShunned: kind({
     severity: "warning",
-    meaning: "A run's leader has replaced this node's proofs. The node proves nothing for that leader for some hours.",
+    meaning:
+      "A prover that had the first right to settle some blocks has used its own proofs in place of this node's. For some hours, the node proves none of that prover's blocks.",
     facts: { leaders: Schema.Array(Address) },
     message: ({ leaders }) => `the node leaves the runs of ${leaders.join(", ")} alone: its proofs were replaced`,
     cure: () => "Check that the node has peers. It tries again by itself after at most 16 of the leader's runs."

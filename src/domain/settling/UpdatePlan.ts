@@ -48,7 +48,7 @@ export const explainNoUpdate = (reason: NoUpdate, unit: Unit): string => {
     case "NoProof":
       return `no proof continues ${unit.one} ${reason.tip}`
     case "TipUnseen":
-      return "the planner has not seen the new tip yet"
+      return "the planner has not seen the newest update yet"
     case "NotCheckpointed":
       return `no checkpoint continues ${unit.one} ${reason.block}`
     case "PieceTooLarge":

@@ -56,7 +56,7 @@ export const SourceRules = Schema.Struct({
     description: "For `evm`: the tag of the newest final block, or its depth in blocks. Default: \"finalized\""
   }),
   witnesses: Schema.optionalKey(Schema.Boolean).annotateKey({
-    description: "Whether validators ask their nodes for witnesses. Only stand-in proofs need none. Default: true"
+    description: "Whether validators ask their nodes for witnesses. Only mock proofs need none. Default: true"
   }),
   transactionGas: Schema.optionalKey(Height).annotateKey({
     description: "For `cometbft`: the gas that each transaction counts beyond what the application reports. Default: 0"

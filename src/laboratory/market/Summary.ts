@@ -170,7 +170,7 @@ export const assumedRows = (answer: Answer): Rows => {
     ["proving", `${system}; a ${answer.sizing ? "half-full batch" : "block"} takes ${timeOf(provingTime)} and costs ${moneyOf(answer, provingCost)}`],
     ["gas of updates", gasSources[gasSource]],
     ["gas of checkpoints", `${checkpoint} with four validators, and ${payment} to pay the prover fees`],
-    ["L1", "the tip is a tenth of the base fee; the rollup's data is not counted"],
+    ["L1", "the priority fee is a tenth of the base fee; the rollup's data is not counted"],
     ["money", `an ether costs $${threeDigits(etherPrice)}; $ stands for the currency of \`etherPrice\``]
   ]
 }

@@ -28,7 +28,7 @@ function* providerWarnings({ l1: { url } }: RollupFile): Generator<string> {
 
 function* witnessWarnings({ l1: { chainId }, source }: RollupFile): Generator<string> {
   if (source?.witnesses !== false || isDevelopmentChain(chainId)) return
-  yield "`source.witnesses` is false, so provers get nothing to execute. Remove it, unless your proofs are stand-ins"
+  yield "`source.witnesses` is false, so provers get nothing to execute. Remove it, unless your proofs are mocks"
 }
 
 /** Both kinds of key are 32 bytes in hex, so only the public key tells them apart. */

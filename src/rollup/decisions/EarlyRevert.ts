@@ -57,8 +57,8 @@ export const progressOfRevert = (decision: EarlyRevert, { generation, revertDueA
   if (generation > decision.generation) return { is: "decided" }
   if (generation === decision.generation && tip === decision.tip) return { is: revertDueAt === 0 ? "open" : "decided" }
   const why = tip > decision.tip
-    ? `a prover has moved the settled tip from ${decision.tip} to ${tip}, which cancels the revert`
-    : "L1 does not have the tip and the number of reverts that it names"
+    ? `a prover has moved settlement from ${decision.tip} to ${tip}, which cancels the revert`
+    : "L1 has another last settled block, or another number of reverts, than it names"
   return { is: "void", reason: `the proposal is stale: ${why}. Propose it again if the checkpoints are still useless` }
 }
 

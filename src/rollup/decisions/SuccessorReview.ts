@@ -195,12 +195,12 @@ const describeResume = Effect.fnUntraced(function*(
       verifiersIn(client, address)
     ]))
   if (tip.number > start.number || !isLive) {
-    const why = isLive ? `the proven tip is at block ${tip.number} already` : "L1 has reverted that checkpoint"
+    const why = isLive ? `L1 has settled block ${tip.number} already` : "L1 has reverted that checkpoint"
     return yield* refuse(`the successor resumes at block ${start.number}, and ${why}. Propose a later --resume-at`)
   }
   const atRisk = "A verifier is still on. If an update passes that block, or a revert drops it, the successor cannot become active."
   return [
-    `WARNING: it SKIPS PROOFS. It leaves the proven tip, block ${tip.number}, and takes the checkpoint of ` +
+    `WARNING: it SKIPS PROOFS. It leaves the last settled block, ${tip.number}, and takes the checkpoint of ` +
     `block ${start.number} as true:`,
     ...describeHeader(start, yield* findHeader(deployment, start, subject.header)),
     ...describeTotals(start, { fees, gas }),
@@ -227,7 +227,7 @@ const describeUpgrade = Effect.fnUntraced(function*(
     `UPGRADE: ${subject.contract} replaces the state update ${subject.registry.inOffice}.`,
     `It was created from lignum's own code, of ${version}. The money stays in the vault.`,
     ...resumeAt === undefined
-      ? ["It continues from the proven tip, and skips no proof.", yield* describeInheritance(subject, build)]
+      ? ["It continues from the last settled block, and skips no proof.", yield* describeInheritance(subject, build)]
       : yield* describeResume(subject, resumeAt),
     ...yield* onL1Step(step, () => describeDebts(subject, resumeAt !== undefined)),
     verifiers.length === 0 ? "WARNING: it has no verifier, so nothing can be proven." : "It takes only these proofs.",

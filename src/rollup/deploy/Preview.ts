@@ -95,7 +95,7 @@ function* factsOf({ file, options }: Deployable, cost: CreationCost): Generator<
   yield ["cost to deploy", roughEther(wei + reserve + advance), `from ${toAddress(options.account.address)}`]
   yield ["  gas", roughEther(wei), `for ${size}; at most ${roughEther(gas * maxFeePerGas)} if the price rises`]
   yield ["  reserve", ether(reserve), "into the protocol reserve"]
-  if (advance > 0n) yield ["  advance", ether(advance), "into the settlement fund; it cannot be taken back"]
+  if (advance > 0n) yield ["  advance", ether(advance), "into the settlement fund; only a wind-down returns it"]
   if (file.market !== undefined) yield* summariseMarket(file, file.source !== undefined)
   if (first !== undefined) yield ["starts at", `block ${first.height}`, first.hash]
 }

@@ -103,7 +103,7 @@ export const findStart = Effect.fnUntraced(function*(
   const known = section.start ?? (yield* knownStart(folder, node !== undefined))
   if (known === undefined && node !== undefined) return yield* askForStart(section, node)
   if (known !== undefined && !agreeOnInbox(section, known)) {
-    const reason = `the rollup's start has ${section.inbox ? "no" : "an"} \`inbox\`, and that is final for all its ` +
+    const reason = `the rollup's start has ${section.inbox ? "no" : "an"} \`inbox\`, and that is permanent for all its ` +
       `headers: set \`source.inbox\` to ${!section.inbox}`
     return yield* new ConfigurationUnusable({ path, reason })
   }
@@ -111,6 +111,6 @@ export const findStart = Effect.fnUntraced(function*(
   const reason = known === undefined
     ? "it has a `source`, and no join.json beside it says at which block the rollup starts. To deploy it, name a node " +
       `of the chain: \`lignum deploy --config ${path} --source ${section.kind === "command" ? "COMMAND" : "URL"}\``
-    : `the rollup starts at height ${known.height}, which is final: correct or remove \`source.height\``
+    : `the rollup starts at height ${known.height}, which is permanent: correct or remove \`source.height\``
   return yield* new ConfigurationUnusable({ path, reason })
 })

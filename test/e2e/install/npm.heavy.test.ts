@@ -116,7 +116,7 @@ describe("an install", () => {
         kill $! && wait $!`)
       const { provers } = JSON.parse(status).rollup
       assert.deepStrictEqual(provers.map(({ earnedWei }) => BigInt(earnedWei) > 0n), [true, true])
-      await shell.run("grep -q STAND-INS log && ls rehearsal/rollup.json rehearsal/run-1/validator-4.log && ! ls rehearsal/run-1/*.pid")
+      await shell.run("grep -q MOCKS log && ls rehearsal/rollup.json rehearsal/run-1/validator-4.log && ! ls rehearsal/run-1/*.pid")
     })
 
     if (!isLongForm) return

@@ -32,7 +32,7 @@ describe("ND-5: a stall", () => {
       const [alarm] = yield* alarmsOf(node)
       assert.strictEqual(
         alarm?.message,
-        "checkpoints wait, and the tip stays at block 2: the block job for block 3 makes no progress on alice (proving)"
+        "checkpoints wait, and settlement stays at block 2: the block job for block 3 makes no progress on alice (proving)"
       )
       assert.strictEqual(alarm.severity, "blocking")
       yield* node.crash("settler")
@@ -53,7 +53,7 @@ describe("ND-5: a stall", () => {
       yield* node.start
       yield* pass("2 hours")
       assert.isAtLeast((yield* said("CheckpointsReverted")).length, 2)
-      assert.match([...raised].join(), /the tip stays at block 0: the block job for block 1 makes no progress/)
+      assert.match([...raised].join(), /settlement stays at block 0: the block job for block 1 makes no progress/)
     }).pipe(Effect.provide(worldOf("reverts", { parameters: { ...defaultParameters, ...times }, ledger })))
   })
 
@@ -66,7 +66,7 @@ describe("ND-5: a stall", () => {
       yield* pass("30 minutes")
       const alarms = (yield* alarmsOf(node)).filter(({ cause }) => cause._tag !== "ProverFailing")
       assert.deepStrictEqual(alarms.map(({ message }) => message), [
-        "the proof of block 3 is quarantined, and the tip cannot pass it: it was killed"
+        "the proof of block 3 is quarantined, and settlement cannot pass it: it was killed"
       ])
       yield* Ref.set(node.prover.failure, () => undefined)
       yield* node.jobs.retry(alarms[0].cause.job)

@@ -19,7 +19,7 @@ describe("with a source", () => {
     Effect.gen(function*() {
       const stalled = { _tag: "SettlingStalled", tip: 7, reason: "exceeds block gas limit", cure: "Wait." }
       const { message } = yield* alarmOf(stalled, { hasSource: true })
-      assert.strictEqual(message, "checkpoints wait, and the tip stays at batch 7: exceeds block gas limit")
+      assert.strictEqual(message, "checkpoints wait, and settlement stays at batch 7: exceeds block gas limit")
     }))
 
   it.effect("a node's log gives no batch the name of a block", () => {

@@ -242,7 +242,7 @@ test("a false batch has settled below a true checkpoint: it is named, and the le
   yield* world.settle(fork, 4)
   const [{ cure, message }] = yield* validator.alarms()
   assert.match(message, /batch 4 differs.*blockHash is .*has settled/)
-  assert.include(cure, "Recover from a false tip")
+  assert.include(cure, "Recover from a false block")
   yield* finish(world, [validator])
 })
 
