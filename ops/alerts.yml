@@ -71,7 +71,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A job has failed for good or too often, and the tip cannot pass its block without it."
+          summary: "A proof has failed for good or too often, so the node tries it only now and then. Its block and all later ones cannot settle without it."
           description: "Fix what the failure names: the prover, or the ledger that served the witness. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRoleFailing
@@ -103,7 +103,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "Checkpoints are further apart than an update and its ancestry proof reach, so no update is possible."
+          summary: "The next checkpoint is more blocks away than one settlement transaction can cover, so nothing can settle."
           description: "Raise `settling.maxBlocks` or the proof system's `maxHeaders`, or have the rollup lower its `checkpointInterval`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumJobsStuck
@@ -119,7 +119,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Another prover settles its own proofs in place of this node's. The node stands back: it proves only blocks that wait."
+          summary: "Another prover settles its own proofs in place of this node's. To save money, the node proves only blocks that are late."
           description: "Check that the node has peers. It proves again by itself once its proofs are paid. `work.standBack` set to false makes it prove at a loss."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumNoBlocksAssigned
@@ -135,7 +135,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A run's leader has replaced this node's proofs. The node proves nothing for that leader for some hours."
+          summary: "A prover that had the first right to settle some blocks has used its own proofs in place of this node's. For some hours, the node proves none of that prover's blocks."
           description: "Check that the node has peers. It tries again by itself after at most 16 of the leader's runs."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerUnavailable
@@ -216,7 +216,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The registry took checkpoints whose certificates fail this node's check."
-          description: "Stop settling, and ask the rollup's operators: the registry or this node is wrong about who validates."
+          description: "Stop the node, and ask the rollup's team: the registry or this node is wrong about who validates."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumClockOff
         expr: "lignum_condition{code=\"ClockOff\"} == 1"
@@ -232,7 +232,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Balances or credits on L1 are not what events and rules say."
-          description: "Stop settling, and report it with the log: the contracts, L1's answers or this node are wrong about money."
+          description: "Stop the node, and send its log to lignum's maintainers: the contracts, L1's answers or this node are wrong about money."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSettlementFundLow
         expr: "lignum_condition{code=\"SettlementFundLow\"} == 1"
@@ -247,7 +247,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A contract is named that replaces the state update. The node follows it by itself."
+          summary: "The rollup has decided to replace the contract that verifies proofs. The node follows the new one by itself, if it has its proving keys."
           description: "Ask the rollup's team what changes. If the alarm says that the new contract does not take your proofs: Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumHostLacksKeys
@@ -263,7 +263,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The state update has no verifier for this node's proofs."
+          summary: "L1 has no verifier for this node's proofs, as after an upgrade to other proving keys."
           description: "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, and restart the node. Until then, this node settles nothing."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofRefused
@@ -504,14 +504,14 @@ groups:
           severity: warning
         annotations:
           summary: "A checkpoint on L1 has other values than the validator's batch, as after a theft of keys. The validator can continue L1's newest checkpoint, and goes on signing."
-          description: "Tell the team, and approve no upgrade that resumes at this batch. If other validators say the same, follow \"Recover from stolen keys\" in docs/rollup/decisions.md, or \"Recover from a false tip\" if L1 has settled another blockHash. If only this validator differs, delete its batches.db, and keep signed.db."
+          description: "Tell the team, and approve no upgrade that resumes at this batch. If other validators say the same, follow \"Recover from stolen keys\" in docs/rollup/decisions.md, or \"Recover from a false block\" if L1 has settled another blockHash. If only this validator differs, delete its batches.db, and keep signed.db."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTotalsTooLow
         expr: "lignum_condition{code=\"TotalsTooLow\"} == 1"
         labels:
           severity: blocking
         annotations:
-          summary: "L1 counts more prover fees or gas up to its tip than the ledger has, so it refuses every update. The validator signs nothing."
+          summary: "L1 counts more prover fees or gas for the settled batches than the validator does, so it refuses every update. The validator signs nothing."
           description: "If only this validator says so, delete its batches.db, and keep signed.db. Otherwise a successor has resumed at false totals: follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain. The totals then go on from L1's."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSigningRecordIncomplete
@@ -608,15 +608,15 @@ groups:
           severity: warning
         annotations:
           summary: "Updates leave more and more blocks behind, and the oldest checkpoint has waited for longer than `targetLag`."
-          description: "Ask the provers what `lignum status` says. Busy workers need help, and idle ones a higher price or larger updates."
+          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If they are idle, raise the price, or have them settle more blocks at once."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTurnsNear
         expr: "lignum_condition{code=\"TurnsNear\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "Blocks have waited for an update for half of `idleFallback`. The alarm stays on during the turns."
-          description: "Check that the ledger answers and that the price covers the provers' cost. Ask them what `lignum status` says."
+          summary: "No prover has settled the waiting blocks for half of `idleFallback`, 5 hours by default. After that time, L1 offers a bounty to one prover after another. The alarm stays on during those turns."
+          description: "Check that provers can reach the validators or the sequencer, and that the price covers their cost. Ask them what `lignum status` says."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarlyRevert
         expr: "lignum_condition{code=\"EarlyRevert\"} == 1"
@@ -631,7 +631,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "Half of the time from the first turn to `proofDeadline` has passed without an update, or a revert is announced."
+          summary: "Nothing has settled for so long, 14.5 hours by default, that L1 may soon drop the unsettled checkpoints. Or such a revert is announced."
           description: "Get a prover to settle, or start one with `lignum init` and `lignum node`. Any update restarts the clock. If the provers fail at the next batch, follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumVerifiersOff
@@ -647,7 +647,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A contract is named that replaces the state update, and it is not installed yet."
+          summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet."
           description: "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
