@@ -148,7 +148,7 @@ const upgrade = Command.make(
   Command.withDescription("Deploy and propose a successor for the edited `proofSystems` or `parameters`"),
   Command.withExamples([{
     command: "lignum propose upgrade --config rollup.json --out proposal.json",
-    description: "Also writes join.next.json, which provers need once the successor is active"
+    description: "Also writes join.next.json, which describes the successor"
   }])
 )
 

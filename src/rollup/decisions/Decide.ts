@@ -2,9 +2,8 @@
  * Carries a decision as far as L1 allows now. Each run continues where the last one, on any machine, has stopped.
  */
 import { Effect, Result } from "effect"
-import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { describedBy, isWindDown } from "../../chains/l1/contracts/Successors.ts"
+import { isWindDown } from "../../chains/l1/contracts/Successors.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
@@ -17,7 +16,7 @@ import { revertCall } from "../posting/DueCalls.ts"
 import { nounOf, readUnsettled } from "./EarlyRevert.ts"
 import { executorOf } from "./GovernorReview.ts"
 import { type AnyDecision, Approval, type DecisionOf, type EarlyRevert, keysOf, refuse, timeOf } from "./Proposal.ts"
-import { type L1Step, nextJoinOf, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
+import { type L1Step, recordHandOver, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
 import { isSafeFile, readSafeFile } from "./SafeFile.ts"
 import { installSuccessor, sendDecision, type Sender, sendUnlessDone } from "./Sending.ts"
 import { readRegistry, readProgress, type Registry } from "./Progress.ts"
@@ -55,13 +54,8 @@ const announce = Effect.fnUntraced(
     )
     if (ends) return yield* Effect.logInfo(`tell the provers and the users that no block may settle after ${from}`)
     yield* Effect.logInfo(`to have it installed unattended, restart \`lignum post\` with --install ${named}`)
-    // The file may be left from another proposal.
-    const hasNext = yield* readDeployment(nextJoinOf(rollup)).pipe(
-      Effect.flatMap((next) => readL1("reading the successor", (client) => describedBy(client, next))),
-      Effect.match({ onSuccess: (described) => described === named, onFailure: () => false })
-    )
     yield* Effect.logInfo(
-      `tell the provers to fetch ${hasNext ? `${nextJoinOf(rollup)} and the keys that it names` : "the new keys"} before ${from}. ` +
+      `tell the provers to fetch the new keys before ${from}. ` +
         "A node that has the new key folder beside the present one in `proving.keys` changes over by itself"
     )
   }

@@ -181,7 +181,7 @@ export const draftUpgrade = Effect.fnUntraced(
     yield* writeExplorerFiles(rollup.at("explorer"), registry.chainId, made, sourcesOf(options))
     const next = upgradedJoin(files, rollup, yield* withVerifiersOf(rollup, deployment, contract))
     yield* writeJoinFile(nextJoinOf(files), next)
-    yield* Effect.logInfo(`provers will need ${nextJoinOf(files)}, and the keys in ${next.proving.keys.join(", ")}`)
+    yield* Effect.logInfo(`${nextJoinOf(files)} describes the successor. Provers will need only the keys in ${next.proving.keys.join(", ")}`)
     return { kind: "successor", contract, namings: registry.namings, created, ...header && { header } }
   }
 )

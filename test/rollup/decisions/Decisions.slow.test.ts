@@ -76,7 +76,7 @@ deployed("ST-10: an upgrade installs another program, and pays no block twice", 
     /own code[^]*skips no proof[^]*keys 0x0+2\n.*0x0+1\n.*your stand-in keys\n.*idleFallback .* 5h to 3h/
   )
   const deciding = ["decide", file, ...config]
-  for (const _ of [1, 2]) assert.match(await ok(deciding), /again between[^]*fetch \S+join.next.json/)
+  for (const _ of [1, 2]) assert.match(await ok(deciding), /again between[^]*fetch the new keys/)
   const next = json("join.next.json")
   assert.deepStrictEqual(json("join.json"), old)
   await ok(checking("join.next.json"))
