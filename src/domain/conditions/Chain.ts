@@ -47,7 +47,7 @@ export const chainConditions = {
   }),
   ClockOff: kind({
     severity: "warning",
-    meaning: "This machine's clock is wrong, by L1's blocks and by other provers. They ignore what the node announces.",
+    meaning: "This machine's clock differs from the timestamps of L1's blocks and from the clocks of other provers. Those ignore what the node announces.",
     /** In seconds, and negative where the clock is ahead. */
     facts: { behind: Schema.Int },
     message: ({ behind }) => `this machine's clock is about ${Math.abs(behind)} s ${behind > 0 ? "behind" : "ahead of"} L1's and those of other provers`,

@@ -21,7 +21,9 @@ export const postingConditions = {
     facts: { purpose: Schema.String, limit: Schema.BigIntFromString, unpaid: Schema.BigIntFromString },
     about: "purpose",
     message: ({ limit, purpose, unpaid }) => `the limit of ${ether(limit)} for 24 hours is reached, so ${ether(unpaid)} of ${purpose} are not paid yet`,
-    cure: () => "If the checkpoints are your chain's, raise `l1.dailyPayments`. If not, replace the validators."
+    cure: () =>
+      "If no validator reports a false checkpoint, the fees are true: raise `l1.dailyPayments`. Otherwise a thief has " +
+      "invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
   }),
   DebtNotAccepted: kind({
     severity: "warning",

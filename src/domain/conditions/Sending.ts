@@ -71,7 +71,9 @@ export const sendingConditions = {
     meaning: "Even the smallest update has more bytes than L1's mempools take.",
     facts: alarmingHolds.TransactionTooLarge,
     message: (facts) => explainHold({ _tag: "TransactionTooLarge", ...facts }),
-    cure: () => "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together."
+    cure: () =>
+      "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together, " +
+      "because an update's proof must reach up to a checkpoint."
   }),
   SignatureMissing: kind({
     severity: "blocking",

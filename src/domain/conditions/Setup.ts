@@ -119,7 +119,8 @@ export const setupConditions = {
   }),
   NotRegistered: kind({
     severity: "warning",
-    meaning: "The prover is not registered on L1. It gets no turns, and other provers ignore its hints.",
+    meaning:
+      "The prover is not registered on L1. Other provers do not leave it the blocks that it announces, so its proofs often earn nothing. It also gets no turns.",
     facts: { account: Address, flags: Flags },
     message: ({ account }) => `the prover ${account} is not registered on L1: it gets no turns, and other provers ignore its hints`,
     cure: ({ flags }) => `Run ${shellCommand("lignum", "register", ...flags)}. This locks a bond.`

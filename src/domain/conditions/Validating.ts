@@ -19,7 +19,7 @@ const withNext = (message: string, batch: number | undefined): string => {
 const restartCure = (batch: number | string = "BATCH", height: number | string = "HEIGHT"): string =>
   "follow \"Restart the ledger\" in docs/rollup/recovery.md, " +
   `where all validators get \`--restart-at ${batch}:${height}\`.` +
-  (height === "HEIGHT" ? " They agree on HEIGHT, a final block of the chain." : "")
+  (height === "HEIGHT" ? " Their operators must agree on HEIGHT, a recent final L2 block." : "")
 
 const forkCure = (batch?: number): string =>
   "Compare the node's blocks, join.json and terms.json with those of another validator. " +
@@ -92,7 +92,9 @@ export const validatingConditions = {
     meaning: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches.",
     facts,
     message: ({ reason }) => `the chain's node is pruned: ${reason}`,
-    cure: () => "Wait until L1 has a checkpoint beyond those blocks, or name a node that has them in `--source`. " + unreadable
+    cure: () =>
+      "Name an L2 node that has those blocks in `--source`. Or wait until L1 has a checkpoint beyond them, from which " +
+      "the validator can go on. " + unreadable
   }),
   SourceForked: kind({
     severity: "blocking",
@@ -111,7 +113,8 @@ export const validatingConditions = {
   }),
   SourceRestarted: kind({
     severity: "blocking",
-    meaning: "A validator's chain has restarted from a new genesis, so no block continues the last batch.",
+    meaning: "A validator's chain has restarted from a new genesis, so no block continues the last batch. " +
+      "The message names BATCH, the first batch that L1 lacks.",
     facts: { ...facts, next, height: Schema.optionalKey(Schema.Int) },
     message: ({ next, reason }) => withNext(`the chain has restarted from a new genesis: ${reason}`, next),
     cure: ({ height, next }) => newGenesisCure(next, height),
@@ -206,13 +209,14 @@ export const validatingConditions = {
   TermsUnusable: kind({
     severity: "warning",
     after: "5 seconds",
-    meaning: "`terms.json` cannot be read, or lacks a change that the program knows. " +
+    meaning: "`terms.json`, the team's list of changes to the price and the size of batches, cannot be read. Or it lacks a " +
+      "change that an earlier version of the file had. " +
       "The program keeps the terms that it had.",
     facts,
     message: ({ reason }) => `the terms stay as they were: ${reason}`,
     cure: () =>
-      "Get the newest terms.json from the rollup's team. If the earlier file was wrong, restart the program. " +
-      "For a validator, first delete batches.db, and keep signed.db."
+      "Get the newest terms.json from the rollup's team. Only if the version that the program has read before was " +
+      "wrong, restart the program. In that case, a validator must first delete batches.db, and keep signed.db."
   }),
   PostingStalled: kind({
     severity: "blocking",

@@ -32,13 +32,14 @@ export const watchingConditions = {
   }),
   BacklogGrowing: kind({
     severity: "warning",
-    meaning: "Updates leave more and more blocks behind, and the oldest checkpoint has waited for longer than `targetLag`.",
+    meaning: "Blocks come faster than they settle, and the oldest checkpoint has waited for longer than `targetLag`, 30 minutes by default.",
     facts: { blocks: Schema.Int, within: Schema.Finite, lag: Schema.Finite },
     message: ({ blocks, lag, within }, { many }) => {
       return `the backlog has grown by ${blocks} ${many} in ${spanText(within)}, and the lag is ${spanText(lag)}`
     },
     cure: () =>
-      "Ask the provers what `lignum status` says. If their machines are busy, add provers. If they are idle, raise the price, or have them settle more blocks at once."
+      "Ask the provers what `lignum status` says. If their machines are busy, add provers. " +
+      "If they are idle, raise what you pay them with `lignum terms change --price`, or have them raise `settling.maxBlocks`."
   }),
   TurnsNear: kind({
     severity: "warning",

@@ -19,11 +19,12 @@ export const workConditions = {
   }),
   JobQuarantined: kind({
     severity: "blocking",
-    meaning: "A proof has failed for good or too often, so the node tries it only now and then. Its block and all later ones cannot settle without it.",
+    meaning:
+      "A proof was refused as invalid, or has failed too often, so the node tries it only now and then. Its block and all later ones cannot settle without it.",
     facts: { job: Schema.String, subject: Schema.String, failure: Schema.String },
     message: ({ failure, subject }) => `${subject} is quarantined, and settlement cannot pass it: ${failure}`,
     cure: ({ job }) =>
-      "Fix what the failure names: the prover, or the ledger that served the witness. " +
+      "Fix what the failure names: the proving program, or the ledger that served the witness. " +
       "The node tries again every few minutes. " +
       `To try at once, run ${shellCommand("lignum", "jobs", "retry", job)}. ` +
       "If other provers fail at the same block, for example because it is too large, send this message to the " +

@@ -5,11 +5,13 @@ import { conditionCodes, conditions, type Severity, usualCureOf } from "../../..
 import { postingConditions } from "../../../src/domain/conditions/Posting.ts"
 import { validatingConditions } from "../../../src/domain/conditions/Validating.ts"
 import { watchingConditions } from "../../../src/domain/conditions/Watching.ts"
+import { textOf } from "./pages.ts"
 
 const ofRollup = { ...postingConditions, ...validatingConditions, ...watchingConditions }
 
 const meaningOf = ({ after, attempts, expires, meaning }) =>
-  [meaning, after && `*After ${after}${attempts ? ` and ${attempts} attempts` : ""}.*`, expires && `*Expires in ${expires}.*`].filter(Boolean).join(" ")
+  [meaning, after && `*After ${after}${attempts ? ` and ${attempts} attempts` : ""}.*`, expires && `*Ends unless it recurs within ${expires}.*`].filter(Boolean)
+    .join(" ")
 
 const rollupTable = (kinds) => `| code | severity | means | do |
 | --- | --- | --- | --- |
@@ -23,16 +25,25 @@ ${
     .join("")
 }`
 
-export const conditionsPage = (): string => `# Conditions
+/** The glossary's entries for the terms that a text uses outside of its code. */
+const termsIn = (text: string): string => {
+  const prose = text.replaceAll(/`[^`]*`/g, "")
+  const entries = textOf("docs/reference/glossary.md").matchAll(/^- \*\*([a-z][a-z -]*):\*\* .*$/gm)
+  return [...entries].filter(([, term]) => new RegExp(`\\b${term}(e?s)?\\b`, "i").test(prose)).map(([entry]) => entry).join("\n")
+}
+
+export const conditionsPage = (): string => `${tables()}\n## The terms on this page\n\n${termsIn(tables())}\n`
+
+const tables = (): string => `# Conditions
 
 lignum names each condition that needs you by a code, which stays the same while the wording may change. Capitals stand for what the message names.
 
 - \`lignum doctor --config FILE\` finds the conditions of a node that runs or not, and says how to fix them.
 - A running node raises an alarm for each condition. The log has a line when it begins, a line when it ends, and a reminder every hour in between.
 - *After* says how long a condition must last before it is an alarm; at the node's start, it is one at once. An alarm ends with its condition.
-  If it *expires*, it also ends when the node has not met the condition for that long.
+  The node meets some conditions only while it tries something. Such an alarm also ends when it has not *recurred* for the stated time.
 
-The first three tables are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them.
+The first three tables are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them, and [the last section](#the-terms-on-this-page) explains lignum's terms.
 
 ## Fatal
 
