@@ -15,7 +15,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The prover is not registered on L1. It gets no turns, and other provers ignore its hints."
+          summary: "The prover is not registered on L1. Other provers do not leave it the blocks that it announces, so its proofs often earn nothing. It also gets no turns."
           description: "Run `lignum register --config FILE`. This locks a bond."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSenderNotNamed
@@ -71,8 +71,8 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A proof has failed for good or too often, so the node tries it only now and then. Its block and all later ones cannot settle without it."
-          description: "Fix what the failure names: the prover, or the ledger that served the witness. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
+          summary: "A proof was refused as invalid, or has failed too often, so the node tries it only now and then. Its block and all later ones cannot settle without it."
+          description: "Fix what the failure names: the proving program, or the ledger that served the witness. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRoleFailing
         expr: "lignum_condition{code=\"RoleFailing\"} == 1"
@@ -223,7 +223,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "This machine's clock is wrong, by L1's blocks and by other provers. They ignore what the node announces."
+          summary: "This machine's clock differs from the timestamps of L1's blocks and from the clocks of other provers. Those ignore what the node announces."
           description: "Set the clock, and keep it set: `timedatectl set-ntp true` on most systems. If it is right, check that the L1 provider is in sync."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumMoneyDiffers
@@ -352,7 +352,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Even the smallest update has more bytes than L1's mempools take."
-          description: "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together."
+          description: "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together, because an update's proof must reach up to a checkpoint."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSignatureMissing
         expr: "lignum_condition{code=\"SignatureMissing\"} == 1"
@@ -408,7 +408,7 @@ groups:
           severity: warning
         annotations:
           summary: "The poster has paid `l1.dailyPayments` in 24 hours. Checkpoints go on, and it pays the rest later."
-          description: "If the checkpoints are your chain's, raise `l1.dailyPayments`. If not, replace the validators."
+          description: "If no validator reports a false checkpoint, the fees are true: raise `l1.dailyPayments`. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDebtNotAccepted
         expr: "lignum_condition{code=\"DebtNotAccepted\"} == 1"
@@ -464,7 +464,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches."
-          description: "Wait until L1 has a checkpoint beyond those blocks, or name a node that has them in `--source`. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
+          description: "Name an L2 node that has those blocks in `--source`. Or wait until L1 has a checkpoint beyond them, from which the validator can go on. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceForked
         expr: "lignum_condition{code=\"SourceForked\"} == 1"
@@ -472,7 +472,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
-          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain."
+          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRevertNotFinal
         expr: "lignum_condition{code=\"RevertNotFinal\"} == 1"
@@ -487,8 +487,8 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A validator's chain has restarted from a new genesis, so no block continues the last batch."
-          description: "Tell the team, and follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain."
+          summary: "A validator's chain has restarted from a new genesis, so no block continues the last batch. The message names BATCH, the first batch that L1 lacks."
+          description: "Tell the team, and follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRestartIgnored
         expr: "lignum_condition{code=\"RestartIgnored\"} == 1"
@@ -496,7 +496,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator's `--restart-at` names another batch than the first that L1 lacks, or L1 contradicts it."
-          description: "Check BATCH:HEIGHT with the team, or remove the flag if checkpoints go on. To restart now, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain."
+          description: "Check BATCH:HEIGHT with the team, or remove the option if checkpoints go on. To restart now, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointDiffers
         expr: "lignum_condition{code=\"CheckpointDiffers\"} == 1"
@@ -512,7 +512,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 counts more prover fees or gas for the settled batches than the validator does, so it refuses every update. The validator signs nothing."
-          description: "If only this validator says so, delete its batches.db, and keep signed.db. Otherwise a successor has resumed at false totals: follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. They agree on HEIGHT, a final block of the chain. The totals then go on from L1's."
+          description: "If only this validator says so, delete its batches.db, and keep signed.db. Otherwise a successor has resumed at false totals: follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block. The totals then go on from L1's."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSigningRecordIncomplete
         expr: "lignum_condition{code=\"SigningRecordIncomplete\"} == 1"
@@ -567,8 +567,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "`terms.json` cannot be read, or lacks a change that the program knows. The program keeps the terms that it had."
-          description: "Get the newest terms.json from the rollup's team. If the earlier file was wrong, restart the program. For a validator, first delete batches.db, and keep signed.db."
+          summary: "`terms.json`, the team's list of changes to the price and the size of batches, cannot be read. Or it lacks a change that an earlier version of the file had. The program keeps the terms that it had."
+          description: "Get the newest terms.json from the rollup's team. Only if the version that the program has read before was wrong, restart the program. In that case, a validator must first delete batches.db, and keep signed.db."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPostingStalled
         expr: "lignum_condition{code=\"PostingStalled\"} == 1"
@@ -607,8 +607,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Updates leave more and more blocks behind, and the oldest checkpoint has waited for longer than `targetLag`."
-          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If they are idle, raise the price, or have them settle more blocks at once."
+          summary: "Blocks come faster than they settle, and the oldest checkpoint has waited for longer than `targetLag`, 30 minutes by default."
+          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If they are idle, raise what you pay them with `lignum terms change --price`, or have them raise `settling.maxBlocks`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTurnsNear
         expr: "lignum_condition{code=\"TurnsNear\"} == 1"

@@ -32,7 +32,7 @@ const forkCure = (batch?: number): string =>
 const newGenesisCure = (batch?: number, height?: number): string => `Tell the team, and ${restartCure(batch, height)}`
 
 const ignoredCure = (batch?: number): string =>
-  `Check BATCH:HEIGHT with the team, or remove the flag if checkpoints go on. To restart now, ${restartCure(batch)}`
+  `Check BATCH:HEIGHT with the team, or remove the option if checkpoints go on. To restart now, ${restartCure(batch)}`
 
 const totalsCure = (batch?: number): string =>
   "If only this validator says so, delete its batches.db, and keep signed.db. " +
