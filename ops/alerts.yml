@@ -151,7 +151,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A ledger has another block than a live checkpoint on L1. The node proves none of that ledger's blocks after the checkpoint before it."
+          summary: "A ledger's block differs from the one that a checkpoint on L1 names. The node uses that ledger's blocks only up to the last checkpoint that matches."
           description: "Tell the ledger's operator, or add another server to `ledger.url`. After a revert, check that the L1 provider is up to date. The node goes on by itself once a server agrees with L1."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessTooLarge
@@ -255,7 +255,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One of the operator's hosts lacks the proving keys of an upgrade, which others have. After the installation, it proves nothing, and its control roles stop the whole node."
+          summary: "One of the operator's hosts lacks the proving keys of an upgrade, which others have. Once L1 has installed the upgrade, that host proves nothing. If it is the one that plans and settles, all hosts stop."
           description: "Add the new key folder to that host's `proving.keys` or `--keys`, and restart it."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofsNotTaken
@@ -335,7 +335,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own one may still be valid."
+          summary: "L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own transaction may still be valid."
           description: "Check the account's nonce at another L1 provider. Name at least two providers in l1.url, so that the node compares them."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTransactionRefused
@@ -408,7 +408,7 @@ groups:
           severity: warning
         annotations:
           summary: "The poster has paid `l1.dailyPayments` in 24 hours. Checkpoints go on, and it pays the rest later."
-          description: "If no validator reports a false checkpoint, the fees are true: raise `l1.dailyPayments`. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+          description: "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments`. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDebtNotAccepted
         expr: "lignum_condition{code=\"DebtNotAccepted\"} == 1"
@@ -472,7 +472,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
-          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, bring it back to the chain, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
+          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, resync it, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRevertNotFinal
         expr: "lignum_condition{code=\"RevertNotFinal\"} == 1"
@@ -559,8 +559,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A validator has other changes of terms than `lignum post`. One that lacks a change is left out from that batch on."
-          description: "Put the team's newest terms.json beside the join.json of both. A validator that ignores the file needs a newer lignum."
+          summary: "A validator's terms.json differs from that of `lignum post`. If the validator lacks a change, `post` does not ask for its signatures from that change's first batch on."
+          description: "Put the team's newest terms.json beside the join.json of the validator, and of `post`.  A validator that ignores the file needs a newer lignum."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTermsUnusable
         expr: "lignum_condition{code=\"TermsUnusable\"} == 1"
@@ -583,7 +583,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The poster has had nothing to register for five planned intervals, and for at least 15 minutes."
+          summary: "The poster has had nothing to register for five times the usual time between checkpoints, and for at least 15 minutes."
           description: "Check that the chain makes final blocks. A chain without empty blocks may just have no users."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumQuorumMissing
@@ -599,7 +599,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The oldest unsettled block has been final for over twice the planned wait. The message says where that block is, and what the validators and L1 show of the cause."
+          summary: "The oldest unsettled block has been final for over twice the time in which it should settle, usually `settleWithin` of rollup.json. The message says which step that block has reached, and what the validators and L1 show of the cause."
           description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBacklogGrowing
@@ -615,7 +615,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "No prover has settled the waiting blocks for half of `idleFallback`, 5 hours by default. After that time, L1 offers a bounty to one prover after another. The alarm stays on during those turns."
+          summary: "No prover has settled the waiting blocks for 2.5 hours, or half of the rollup's `idleFallback`. After 5 hours, L1 offers a bounty to one prover after another. The alarm stays on during those turns."
           description: "Check that provers can reach the validators or the sequencer, and that the price covers their cost. Ask them what `lignum status` says."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarlyRevert

@@ -85,7 +85,7 @@ export const chainConditions = {
   HostLacksKeys: kind({
     severity: "warning",
     meaning: "One of the operator's hosts lacks the proving keys of an upgrade, which others have. " +
-      "After the installation, it proves nothing, and its control roles stop the whole node.",
+      "Once L1 has installed the upgrade, that host proves nothing. If it is the one that plans and settles, all hosts stop.",
     facts: { host: Schema.String },
     about: "host",
     message: ({ host }) => `the host ${host} lacks the proving keys of the rollup's upgrade`,

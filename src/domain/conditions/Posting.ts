@@ -22,7 +22,7 @@ export const postingConditions = {
     about: "purpose",
     message: ({ limit, purpose, unpaid }) => `the limit of ${ether(limit)} for 24 hours is reached, so ${ether(unpaid)} of ${purpose} are not paid yet`,
     cure: () =>
-      "If no validator reports a false checkpoint, the fees are true: raise `l1.dailyPayments`. Otherwise a thief has " +
+      "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments`. Otherwise a thief has " +
       "invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
   }),
   DebtNotAccepted: kind({

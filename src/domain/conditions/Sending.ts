@@ -51,7 +51,7 @@ export const sendingConditions = {
     severity: "blocking",
     after: "1 minute",
     expires: "2 minutes",
-    meaning: "L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own one may still be valid.",
+    meaning: "L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own transaction may still be valid.",
     facts: alarmingHolds.NonceUnexplained,
     message: (facts) => explainHold({ _tag: "NonceUnexplained", ...facts }),
     cure: () => "Check the account's nonce at another L1 provider. Name at least two providers in l1.url, so that the node compares them."

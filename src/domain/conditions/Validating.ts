@@ -23,7 +23,7 @@ const restartCure = (batch: number | string = "BATCH", height: number | string =
 
 const forkCure = (batch?: number): string =>
   "Compare the node's blocks, join.json and terms.json with those of another validator. " +
-  "If only this node differs, bring it back to the chain, and keep the validator's data. " +
+  "If only this node differs, resync it, and keep the validator's data. " +
   "If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor " +
   "can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. " +
   "If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. " +
@@ -197,13 +197,13 @@ export const validatingConditions = {
   }),
   TermsDiffer: kind({
     severity: "warning",
-    meaning: "A validator has other changes of terms than `lignum post`. " +
-      "One that lacks a change is left out from that batch on.",
+    meaning: "A validator's terms.json differs from that of `lignum post`. " +
+      "If the validator lacks a change, `post` does not ask for its signatures from that change's first batch on.",
     facts: { validator: Schema.String, reason: Schema.String },
     about: "validator",
     message: ({ reason, validator }) => `the validator ${validator} ${reason}`,
     cure: () =>
-      "Put the team's newest terms.json beside the join.json of both. " +
+      "Put the team's newest terms.json beside the join.json of the validator, and of `post`.  " +
       "A validator that ignores the file needs a newer lignum."
   }),
   TermsUnusable: kind({
@@ -228,7 +228,7 @@ export const validatingConditions = {
   }),
   ChainIdle: kind({
     severity: "warning",
-    meaning: "The poster has had nothing to register for five planned intervals, and for at least 15 minutes.",
+    meaning: "The poster has had nothing to register for five times the usual time between checkpoints, and for at least 15 minutes.",
     facts: { waitsFor: Schema.String },
     message: ({ waitsFor }) => `the chain is idle: the poster waits for ${waitsFor}`,
     cure: () => "Check that the chain makes final blocks. A chain without empty blocks may just have no users."

@@ -12,8 +12,8 @@ const when = (left: number): string => left > 0 ? `in ${spanText(left)}` : "now"
 export const watchingConditions = {
   SettlementOverdue: kind({
     severity: "blocking",
-    meaning: "The oldest unsettled block has been final for over twice the planned wait. The message says where that " +
-      "block is, and what the validators and L1 show of the cause.",
+    meaning: "The oldest unsettled block has been final for over twice the time in which it should settle, usually " +
+      "`settleWithin` of rollup.json. The message says which step that block has reached, and what the validators and L1 show of the cause.",
     facts: {
       block: Schema.String,
       wait: Schema.Finite,
@@ -44,7 +44,7 @@ export const watchingConditions = {
   TurnsNear: kind({
     severity: "warning",
     meaning:
-      "No prover has settled the waiting blocks for half of `idleFallback`, 5 hours by default. After that time, L1 offers a bounty to one prover after another. The alarm stays on during those turns.",
+      "No prover has settled the waiting blocks for 2.5 hours, or half of the rollup's `idleFallback`. After 5 hours, L1 offers a bounty to one prover after another. The alarm stays on during those turns.",
     facts: { idle: Schema.Finite, left: Schema.Finite },
     message: ({ idle, left }, { many }) => {
       const turns = left > 0 ? `begin ${when(left)}` : "have begun"

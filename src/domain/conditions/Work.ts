@@ -114,7 +114,8 @@ export const workConditions = {
   }),
   LedgerContradicted: kind({
     severity: "blocking",
-    meaning: "A ledger has another block than a live checkpoint on L1. The node proves none of that ledger's blocks after the checkpoint before it.",
+    meaning:
+      "A ledger's block differs from the one that a checkpoint on L1 names. The node uses that ledger's blocks only up to the last checkpoint that matches.",
     facts: { ledger: Schema.String, block: Schema.Int },
     message: ({ block, ledger }, { one }) => `L1 has a checkpoint of ${one} ${block}, and the ledger at ${ledger} has another ${one} with that number`,
     cure: () =>
