@@ -96,7 +96,14 @@ const completeSuccession = Effect.fnUntraced(
 const completeRevert = Effect.fnUntraced(function*(rollup: RollupFiles & Sender, { generation, tip }: EarlyRevert): L1Step<void> {
   const registry = yield* readRegistry(rollup)
   const unsettled = yield* readUnsettled(registry)
-  const checkpoints = `the checkpoints after ${nounOf(rollup.deployment)} ${tip}`
+  const unit = nounOf(rollup.deployment)
+  const checkpoints = `the checkpoints after ${unit} ${tip}`
+  // An update may have cancelled this revert, and a later one may have dropped other checkpoints.
+  if (unsettled.generation > generation && unsettled.tip !== tip) {
+    return yield* Effect.logInfo(
+      `since this proposal, L1 has made a revert, and has settled up to ${unit} ${unsettled.tip}. Nothing is left to do`
+    )
+  }
   if (unsettled.generation === generation && registry.now <= unsettled.revertDueAt) {
     return yield* Effect.logInfo(
       `the revert is announced. After ${timeOf(unsettled.revertDueAt)}, \`lignum post\` or this command reverts ` +

@@ -5,7 +5,7 @@
  * An ordinary revert stays with the provers' nodes, which first try to save the blocks. A call that fails holds up no
  * checkpoint: it raises an alarm, and is tried again.
  */
-import { Data, Duration, Effect } from "effect"
+import { Data, Duration, Effect, Option } from "effect"
 import { encodeFunctionData } from "viem"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { Transaction } from "../../chains/l1/account/L1Account.ts"
@@ -56,6 +56,7 @@ const headStartSeconds = 60n
 const retryAfter = Duration.toMillis("1 minute")
 
 type Sending<E = never> = Effect.fn.Return<boolean, E, PostingGetters | TxManager>
+type Telling = Effect.fn.Return<void, never, PostingGetters>
 
 export class DueCalls {
   readonly #options: DueOptions
@@ -128,16 +129,20 @@ export class DueCalls {
     return true
   })
 
-  #tellPlan(seen: Rollup): Effect.Effect<void> {
+  readonly #tellPlan = Effect.fnUntraced(function*(this: DueCalls, seen: Rollup): Telling {
     const { install } = this.#options
     const wasNamed = this.#wasNamed
     this.#wasNamed = this.#isNamed(seen)
-    if (install === undefined || wasNamed === this.#wasNamed) return Effect.void
-    if (this.#wasNamed) return Effect.logInfo(`will install the successor ${install} at ${timeOf(Number(seen.successor?.dueAt))}`)
-    if (wasNamed === true) return Effect.logInfo(`the successor ${install} no longer waits for its installation`)
-    return Effect.logWarning(
-      `L1 does not name ${install} as the successor, so it is only installed if a decision names it. ` +
-        "If it is active already, remove --install"
-    )
-  }
+    if (install === undefined || wasNamed === this.#wasNamed) return
+    if (this.#wasNamed) return yield* Effect.logInfo(`will install the successor ${install} at ${timeOf(Number(seen.successor?.dueAt))}`)
+    const office = yield* Effect.option((yield* PostingGetters).officeAt(seen.block.number))
+    if (Option.isNone(office)) {
+      // The next round asks again.
+      this.#wasNamed = wasNamed
+      return
+    }
+    yield* office.value.stateUpdate === install
+      ? Effect.logInfo(`the successor ${install} is installed. You can remove --install`)
+      : Effect.logWarning(`L1 does not name ${install} as the successor, so it is only installed if a decision names it`)
+  })
 }

@@ -120,6 +120,7 @@ governed("CP-7: the Safe reverts early, and each command says what stands in the
   assert.include(await refused(proposing("revert")), "announced already")
   await its.settle(2)
   assert.include(await refused(deciding), "from 1 to 2, which cancels the revert")
+  const cancelled = its.json("proposal.json")
 
   await its.chain.increaseTime({ seconds: 5 })
   assert.notInclude(await ok(proposing("revert", "--from-batch", "3")), "WARN")
@@ -129,16 +130,20 @@ governed("CP-7: the Safe reverts early, and each command says what stands in the
   await passTurn(its)
   for (let run = 0; run < 2; run++) assert.include(await ok(deciding), "L1 has reverted the checkpoints after batch 2")
   assert.deepStrictEqual([await its.read(its.registry, "generation"), await its.isOpen(2)], [1, true])
+  writeFileSync(its.file, JSON.stringify(cancelled))
+  assert.include(await ok(deciding), "L1 has made a revert, and has settled up to batch 2")
 })
 
 governed("CP-7, ST-10: post carries out an early revert, and installs only the successor that it is told", withSource, async (its) => {
   const { govern, json, read, registry } = its
+  const said = []
+  const logger = Logger.make(({ message }) => said.push(String(message)))
   const posting = (install, meanwhile) => {
     const running = postRollup(its.at("rollup.json"), { host: "127.0.0.1", port: 0 }, { install })
     return Effect.runPromise(
       Effect.andThen(running, Effect.promise(meanwhile)).pipe(
         Effect.scoped,
-        Effect.provide([NodeServices.layer, Logger.layer([])]),
+        Effect.provide([NodeServices.layer, Logger.layer([logger])]),
         Effect.provideService(L1PollInterval, "100 millis")
       )
     )
@@ -156,7 +161,9 @@ governed("CP-7, ST-10: post carries out an early revert, and installs only the s
 
   await posting(team, () => soon("generation").toBe(1))
   assert.strictEqual((await read(registry, "successor"))[0], getAddress(contract))
-  await posting(contract, () => soon("stateUpdate").toBe(getAddress(contract)))
+  assert.match(said.join(), new RegExp(`L1 does not name ${team}`, "i"))
+  await posting(contract, () => expect.poll(() => said.join(), { timeout: 30_000 }).toContain(`${contract} is installed`))
+  assert.strictEqual(await read(registry, "stateUpdate"), getAddress(contract))
 })
 
 governed("CP-5: the role moves to another Safe, and each command shows who governs", {}, async (its) => {
