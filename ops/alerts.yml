@@ -96,7 +96,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A host fails at every proof. It gets jobs less and less often."
-          description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. A ledger that serves wrong witnesses can have the same effect. The host keeps trying."
+          description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. A ledger that serves wrong witnesses can have the same effect. The host keeps trying, and `lignum jobs list` shows at which block. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointTooFar
         expr: "lignum_condition{code=\"CheckpointTooFar\"} == 1"

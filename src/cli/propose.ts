@@ -23,7 +23,7 @@ import { type L1Client, withL1Client } from "../chains/l1/L1Client.ts"
 import * as Shared from "./sharedFlags.ts"
 
 const output = {
-  out: Shared.out.pipe(Flag.withDescription("File for the proposal")),
+  out: Shared.out.pipe(Flag.withDescription("File for the proposal (default: proposal.json)"), Flag.withDefault("proposal.json")),
   validFor: typedFlag("valid-for", PositiveDuration).pipe(
     Flag.withDescription("Time to approve and send the decision (default: 7 days)"),
     Flag.withDefault(Duration.days(7))

@@ -109,9 +109,10 @@ const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSou
 /** Stand-in proofs need none of this, so the rehearsal goes on. */
 const needsOfRealProofs = (findings: ReadonlyArray<SourceFinding>): string => {
   const lacks = findings.flatMap((finding) => "cure" in finding ? [finding.subject] : [])
-  const verdict = lacks.length === 0 ? "" : ` These checks fail for your node: ${lacks.join(", ")}.`
-  return "real proofs would need Ethereum's rules, and witnesses from the node's `debug` API. Mock proofs need neither." +
-    `${verdict} \`lignum check source\` says how to set a node up`
+  const needs = "real proofs would need Ethereum's rules, and witnesses from the node's `debug` API. Mock proofs need neither."
+  return lacks.length === 0
+    ? `${needs} \`lignum check source\` says whether your node has both`
+    : `${needs} These checks fail for your node: ${lacks.join(", ")}. \`lignum check source\` says how to set a node up`
 }
 
 const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {

@@ -50,6 +50,12 @@ describe("lignum status", () => {
     assert.isTrue(sections.earnings({ audit }).audit.isUnknown)
   })
 
+  it("says why a node without the rollup's keys proves nothing", () => {
+    const pool = { hosts: [], idle: { _tag: "NothingWaits" }, running: [], waiting: 0 }
+    const node = { alarms: [{ cause: { _tag: "ProofsNotTaken" } }] }
+    assert.strictEqual(sections.work({ node, planner: {}, pool }).idle, "L1 does not take this node's proofs")
+  })
+
   it("shows a loss, and what the profit leaves out", () => {
     const { profit: empty } = openBook(0)
     const profit = { ...empty, credited: 5n, gas: { ...empty.gas, updates: 6n, claims: 1n }, uncounted: 2 }

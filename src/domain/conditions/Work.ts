@@ -8,6 +8,9 @@ import { Address } from "../Hash.ts"
 import { shellCommand } from "../ShellCommand.ts"
 import { kind } from "./Kind.ts"
 
+const tellTheTeam = "If other provers fail at the same block, for example because it is too large, send this message to " +
+  "the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
+
 export const workConditions = {
   SettlingStalled: kind({
     severity: "blocking",
@@ -26,9 +29,7 @@ export const workConditions = {
     cure: ({ job }) =>
       "Fix what the failure names: the proving program, or the ledger that served the witness. " +
       "The node tries again every few minutes. " +
-      `To try at once, run ${shellCommand("lignum", "jobs", "retry", job)}. ` +
-      "If other provers fail at the same block, for example because it is too large, send this message to the " +
-      "rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
+      `To try at once, run ${shellCommand("lignum", "jobs", "retry", job)}. ${tellTheTeam}`
   }),
   RoleFailing: kind({
     severity: "blocking",
@@ -54,7 +55,8 @@ export const workConditions = {
     message: ({ failure, failures }) => `this host failed to prove ${failures} times in a row: ${failure}`,
     cure: () =>
       "Check this host's memory and disk, its proving keys, and the external prover if it has one. " +
-      "A ledger that serves wrong witnesses can have the same effect. The host keeps trying."
+      "A ledger that serves wrong witnesses can have the same effect. The host keeps trying, and `lignum jobs list` " +
+      `shows at which block. ${tellTheTeam}`
   }),
   CheckpointTooFar: kind({
     severity: "blocking",

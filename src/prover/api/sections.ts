@@ -69,9 +69,10 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       waiting: l1.waiting
     },
 
-  work: ({ planner, pool, settledHeight }) => {
+  work: ({ node, planner, pool, settledHeight }) => {
     if (pool === undefined || planner === undefined) return undefined
     const { hosts, idle, quarantined, running, waiting } = pool
+    const isPaused = node?.alarms.some(({ cause }) => cause._tag === "ProofsNotTaken")
     return {
       hosts: hosts.map((host) => ({ ...host, busy: running.filter((proof) => proof.host === host.name).length })),
       running,
@@ -79,7 +80,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       waiting,
       quarantined,
       // The planner knows why it requests no work, and the pool only that nothing was requested.
-      idle: idle === null ? null : explainIdle(planner.idle ?? idle, waiting, unitFor(settledHeight))
+      idle: idle === null ? null : isPaused ? "L1 does not take this node's proofs" : explainIdle(planner.idle ?? idle, waiting, unitFor(settledHeight))
     }
   },
 

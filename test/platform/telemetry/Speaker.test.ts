@@ -22,6 +22,12 @@ describe("with a source", () => {
       assert.strictEqual(message, "checkpoints wait, and settlement stays at batch 7: exceeds block gas limit")
     }))
 
+  it.effect("the first alarm of a prover that fails at a large batch leads to the team's procedure", () =>
+    Effect.gen(function*() {
+      const { cure } = yield* alarmOf({ _tag: "ProverFailing", failures: 5, failure: "out of cycles" }, { hasSource: true })
+      assert.include(cure, "\"A batch that cannot be proven\" in docs/rollup/recovery.md")
+    }))
+
   it.effect("a node's log gives no batch the name of a block", () => {
     const lines: Array<string> = []
     const logger = Logger.make(({ fiber, message }) => {

@@ -112,7 +112,7 @@ export const CheckpointWatcherRpcs = RpcGroup.make(
 )
 
 /** Logs and traces the checkpoints and updates that are new on L1. What it had before this role started is no news for the log. */
-const tellNews = Effect.fnUntraced(function*([before, { beyond, counts, updates }]: readonly [Option.Option<Rollup>, Rollup]) {
+const tellNews = Effect.fnUntraced(function*([before, { beyond, counts, revertDueAt, tip, updates }]: readonly [Option.Option<Rollup>, Rollup]) {
   const known = Option.match(before, { onNone: () => counts, onSome: (past) => past.counts })
   // L1 may also take some back.
   const [registered, settled] = [Math.max(counts.checkpoints - known.checkpoints, 0), Math.max(counts.updates - known.updates, 0)]
@@ -125,6 +125,12 @@ const tellNews = Effect.fnUntraced(function*([before, { beyond, counts, updates 
   }
   for (const { event: { at, from, submitter, to } } of Array.takeRight(updates, settled)) {
     yield* logEvent("BlocksSettled", `${unit.many} are settled`, { from: from.number + 1, to: to.number, submitter, transaction: at.transaction })
+  }
+  const unsettled = `the checkpoints after ${unit.one} ${tip.number}`
+  if (counts.reverts > known.reverts) yield* Effect.logInfo(`L1 has reverted ${unsettled}`)
+  if (revertDueAt !== null && revertDueAt !== Option.getOrUndefined(before)?.revertDueAt) {
+    const time = new Date(1_000 * Number(revertDueAt)).toISOString()
+    yield* Effect.logInfo(`a revert is announced: unless an update comes first, L1 can drop ${unsettled} from ${time} on`)
   }
 })
 

@@ -137,6 +137,7 @@ test("a batch is too large: the team changes the terms, the governor reverts it,
   const log = await play({ faults: [heavy], governor: true })
   assert.deepStrictEqual(proceduresIn(log), ["cut smaller batches", "revert early"])
   assert.match(log, /EARLY REVERT[^]*: revert by …0001[^]*poster-1 .*as soon as L1 has finalized its revert[^]*by the changed terms[^]*all is well/)
+  assert.match(log, /prover-1 .*a revert is announced[^]*prover-1 .*L1 has reverted the checkpoints/)
   assert.notMatch(log, /forked|: announce by/)
 })
 
