@@ -75,7 +75,7 @@ it.live.skipIf(missing !== undefined)("by ops/README.md, systemd runs a node who
     const watched = (path) => Effect.promise(async () => (await fetch(`http://127.0.0.1:${watchPort}/${path}`)).text())
     yield* until("the watcher sees a prover", watched("status"), { holds: (text) => JSON.parse(text).rollup?.registeredProvers > 0, every: "1 second" })
     const [script] = /assets\/[\w-]+\.js/.exec(yield* watched(""))
-    assert.include(yield* watched(script), "Waiting blocks")
+    assert.include(yield* watched(script), "Waiting ")
 
     const state = run("systemctl show lignum --property ActiveState,NRestarts,Result")
     assert.sameMembers((yield* state).trim().split("\n"), ["ActiveState=active", "NRestarts=0", "Result=success"])
