@@ -3,7 +3,7 @@
 #
 #   prover    the command lignum-sp1, and the programs that it runs
 #   programs  the programs that SP1 proves
-#   tests     for the quick mode: the EVM program without SP1's precompiles, and a range program
+#   tests     for the quick mode: the EVM program without SP1's precompiles, one for recorded OP Stack blocks, and a range program
 #   circuit   Groth16 keys for development chains
 #   cuda      the command with SP1's prover for GPUs
 set -euo pipefail
@@ -37,7 +37,8 @@ prover() {
   install "$out/host/host/sp1-core-executor-runner-binary" "$SP1_CORE_RUNNER_OVERRIDE_BINARY"
   install "$out/host/host/lignum-sp1" "$out/bin"
   cargo build --locked --release --target-dir "$out/native" --package evm-dry-run
-  install "$out/native/release/evm-dry-run" "$out/bin"
+  cargo build --locked --release --target-dir "$out/native" --package op-evm-dry-run
+  install "$out"/native/release/{evm,op-evm}-dry-run "$out/bin"
 }
 
 # Stock rustc has no standard library for SP1's target, so cargo builds it from the sources.
@@ -73,6 +74,8 @@ programs() {
 tests() {
   guest --package evm --features plain
   cp "$elves/evm" "$out/bin/evm-plain.elf"
+  guest --package op-evm --example op-block
+  cp "$elves/examples/op-block" "$out/bin/op-block.elf"
   guest --package guest --example echo
   cp "$elves/examples/echo" "$out/bin/echo.elf"
 }

@@ -1,6 +1,9 @@
 //! For tests: does to a batch what `lignum-sp1` does, but runs the program natively and not in SP1.
 //! It answers each line of JSON with one, which has `missing`, `invalid` or the last block's `hash`.
 
+#[path = "../../prover/src/genesis.rs"]
+mod genesis;
+#[allow(dead_code)]
 #[path = "../../prover/src/evm.rs"]
 mod json;
 #[allow(dead_code)]

@@ -1,7 +1,4 @@
-//! `lignum-sp1` runs this before each leaf of an EVM chain.
-//!
-//! The input has frames with the rules, the witness and each part. The output has frames with the
-//! completed witness and each missing hash.
+//! `lignum-sp1` runs this before each leaf of an EVM chain. `prover/src/dry_run.rs` has the format.
 
 use evm_dry_run::{Completion, complete};
 use statement::{Frames, frames};

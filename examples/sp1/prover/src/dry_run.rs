@@ -1,5 +1,8 @@
-//! Completes an EVM chain's witness with the program `evm-dry-run`, before SP1 sees it.
-//! That is a binary of its own, because ethrex needs optimised code and this command has little.
+//! Completes a witness with the key folder's dry run, before SP1 sees it.
+//!
+//! A dry run is the rollup's program, compiled for this machine. It is a binary of its own, because
+//! an EVM needs optimised code and this command has little. Its input has frames with the rules, the
+//! witness and each fetched part. Its output has frames with the new witness and each missing hash.
 
 use crate::messages::{Hex, unhex};
 use crate::read;
@@ -13,19 +16,29 @@ use std::process::{Command, Stdio};
 /// A line to the node has at most 1 MiB. The next answer names the rest.
 const MOST_HASHES: usize = 10_000;
 
+/// A key folder can name only a program beside this command, and only one that is meant for this.
+pub fn check_name(name: &str) -> Result<String> {
+    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    ensure!(
+        is_plain && name.ends_with("-dry-run"),
+        "a dry run has a name like evm-dry-run, without a folder"
+    );
+    Ok(name.into())
+}
+
 /// `parts` is the node's file of what it has fetched. Stops the request if more is missing.
-pub fn complete(rules: &[u8], witness: &[u8], parts: &Path) -> Result<Vec<u8>> {
+pub fn complete(name: &str, rules: &[u8], witness: &[u8], parts: &Path) -> Result<Vec<u8>> {
     let lines = String::from_utf8(read(parts)?)?;
     let parts = lines.lines().map(unhex).collect::<Result<Vec<_>>>()?;
     let mut input = tempfile::tempfile()?;
     input.write_all(&[frames([rules, witness]), frames(parts)].concat())?;
     input.rewind()?;
 
-    let program = std::env::current_exe()?.with_file_name("evm-dry-run");
+    let program = std::env::current_exe()?.with_file_name(name);
     let run = Command::new(&program).stdin(input).stderr(Stdio::inherit()).output();
     let run =
         run.with_context(|| format!("cannot run {}. build.sh builds it", program.display()))?;
-    ensure!(run.status.success(), "evm-dry-run has ended with {}", run.status);
+    ensure!(run.status.success(), "{name} has ended with {}", run.status);
 
     let mut output = Frames(&run.stdout);
     let witness = output.bytes().map_err(Error::msg)?;

@@ -3,11 +3,14 @@
 //! Decoding megabytes of hexadecimal JSON inside the VM would cost more than the block. The program
 //! trusts nothing that this file makes: it finds each part by its hash.
 
+use crate::genesis;
 use crate::messages::unhex;
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use statement::frames;
+
+pub const DRY_RUN: &str = "evm-dry-run";
 
 #[derive(Deserialize)]
 struct Answers {
@@ -97,9 +100,12 @@ const FORKS: &str = "The program knows only the forks from Cancun to Osaka";
 /// The rules are final at deployment. A chain that the program cannot follow is refused here, and
 /// not by the first proof.
 pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
-    let text = genesis.strip_prefix("\u{feff}".as_bytes()).unwrap_or(genesis);
-    let genesis: Value = serde_json::from_slice(text).context("it is not JSON in UTF-8")?;
+    let genesis = genesis::parse(genesis)?;
     let config = genesis["config"].as_object().context("it has no section `config`")?;
+    ensure!(
+        !config.contains_key("optimism"),
+        "it is an OP Stack chain's. Use the program op-evm, with --op-node-config and --l1-genesis"
+    );
     ensure!(config.contains_key("chainId"), "it has no `config.chainId`");
     ensure!(config.contains_key("cancunTime"), "it has no `config.cancunTime`. {FORKS}");
     let times = ["shanghaiTime", "cancunTime", "pragueTime", "osakaTime"];
@@ -155,13 +161,7 @@ pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
         }
         rules[name] = value.clone();
     }
-    for (address, account) in genesis["alloc"].as_object().into_iter().flatten() {
-        ensure!(
-            !has_only_storage(account),
-            "the account {address} has storage, but no code and no nonce. geth would let a \
-             contract be created there, and the program would not (EIP-7610). Give it a nonce"
-        );
-    }
+    genesis::check_accounts(&genesis)?;
     Ok(serde_json::to_vec(&rules)?)
 }
 
@@ -170,21 +170,6 @@ pub fn allow_withdrawals(rules: &[u8]) -> Result<Vec<u8>> {
     let mut rules: Value = serde_json::from_slice(rules)?;
     rules["allowWithdrawals"] = true.into();
     Ok(serde_json::to_vec(&rules)?)
-}
-
-fn has_only_storage(account: &Value) -> bool {
-    let is_zero = |value: &Value| match value.as_str() {
-        Some(text) => text.trim_start_matches("0x").bytes().all(|digit| digit == b'0'),
-        None => value.is_null() || *value == 0,
-    };
-    // geth reads a field's name in any case.
-    let field = |name: &str| {
-        let mut fields = account.as_object().into_iter().flatten();
-        fields.find(|(key, _)| key.eq_ignore_ascii_case(name)).map_or(&Value::Null, |(_, it)| it)
-    };
-    let has_code = !matches!(field("code").as_str(), None | Some("" | "0x"));
-    let has_storage = field("storage").as_object().is_some_and(|it| !it.values().all(is_zero));
-    has_storage && !has_code && is_zero(field("nonce"))
 }
 
 fn is_schedule(schedule: &Value) -> bool {

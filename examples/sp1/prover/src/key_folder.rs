@@ -1,7 +1,7 @@
 //! The files of a key folder that the command reads. `make_keys.rs` writes them.
 
 use crate::messages::Hex;
-use crate::{read, sp1};
+use crate::{dry_run, evm, read, sp1};
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 use statement::{Hash, Program, sha256};
@@ -17,6 +17,9 @@ pub struct Settings {
     pub program: Hex<32>,
     /// SHA-256 of `range.elf`, if the rollup has a range program.
     pub range: Option<Hex<32>>,
+    /// The program beside this command that finds what a witness lacks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dry_run: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -32,6 +35,7 @@ pub struct KeyFolder {
     pub rules: Vec<u8>,
     pub range: Option<Binary>,
     pub circuit: Option<Hash>,
+    pub dry_run: Option<String>,
 }
 
 pub struct Binary {
@@ -55,8 +59,16 @@ impl KeyFolder {
             "program.vk and rules.bin are not those that manifest.json names. {REMEDY}"
         );
         let circuit = settings.circuit.map(|hash| hash.0);
-        Ok(Self { program, elf, verifying_key, rules, range, circuit })
+        let named = settings.dry_run.as_deref().map(dry_run::check_name).transpose()?;
+        let dry_run = named.or_else(|| dry_run_until_0_4(&rules));
+        Ok(Self { program, elf, verifying_key, rules, range, circuit, dry_run })
     }
+}
+
+/// Older key folders name no dry run. Only those from a genesis had one, and their rules show that.
+fn dry_run_until_0_4(rules: &[u8]) -> Option<String> {
+    let rules: serde_json::Value = serde_json::from_slice(rules).ok()?;
+    rules.get("cancunTime").map(|_| evm::DRY_RUN.into())
 }
 
 fn binary(folder: &Path, name: &str, hash: Hex<32>) -> Result<Binary> {

@@ -3,9 +3,11 @@
 mod circuit;
 mod dry_run;
 mod evm;
+mod genesis;
 mod key_folder;
 mod make_keys;
 mod messages;
+mod op_evm;
 mod provers;
 mod requests;
 mod serve;
@@ -26,7 +28,7 @@ enum Command {
     Keys(make_keys::Options),
     /// Speaks lignum's command protocol 2. A node starts this in the key folder
     Serve,
-    /// Runs the program on one block without proving, and prints its cycles
+    /// Runs the program on one block without proving, and prints its cycles and SP1's prover gas
     Execute {
         /// The key folder
         keys: PathBuf,
@@ -62,8 +64,11 @@ fn run(command: Command) -> Result<()> {
         Command::Execute { keys, witness } => {
             let parsed = serde_json::from_slice(&read(&witness)?)
                 .with_context(|| format!("{} is not a block's witness", witness.display()))?;
-            let cycles = requests::cycles(&KeyFolder::read(&keys)?, &parsed)?;
-            println!("{}", serde_json::json!({ "cycles": cycles }));
+            let run = requests::execute(&KeyFolder::read(&keys)?, &parsed)?;
+            println!(
+                "{}",
+                serde_json::json!({ "cycles": run.cycles, "proverGas": run.prover_gas })
+            );
             Ok(())
         }
         Command::Circuit(command) => circuit::run(command),

@@ -2,7 +2,7 @@
 
 use crate::key_folder::Settings;
 use crate::messages::{Hex, unhex};
-use crate::{circuit, evm, read, sp1, write};
+use crate::{circuit, dry_run, evm, genesis, op_evm, read, sp1, write};
 use anyhow::{Context, Result, ensure};
 use clap::ArgGroup;
 use serde_json::{Value, json};
@@ -18,15 +18,25 @@ pub struct Options {
     /// A program that build.sh has built
     #[arg(long, value_name = "ELF")]
     program: PathBuf,
-    /// For the program `evm`: the chain's genesis file, as geth reads it
+    /// For the programs `evm` and `op-evm`: the chain's genesis file, as geth reads it
     #[arg(long, value_name = "FILE", group = "constants")]
     genesis: Option<PathBuf>,
+    /// For the program `op-evm`: the file that op-node reads with --rollup.config
+    #[arg(long, value_name = "FILE", requires_all = ["genesis", "l1_genesis"])]
+    #[arg(conflicts_with_all = ["rules", "allow_withdrawals"])]
+    op_node_config: Option<PathBuf>,
+    /// For the program `op-evm`: L1's genesis file, or its section `config`, for the price of blobs
+    #[arg(long, value_name = "FILE", requires = "op_node_config")]
+    l1_genesis: Option<PathBuf>,
     /// For the program `evm`: accept withdrawals, with which validators can create ether
     #[arg(long, conflicts_with = "rules")]
     allow_withdrawals: bool,
     /// For other programs: the constants that the range function gets, in hexadecimal
     #[arg(long, value_name = "0x…", group = "constants")]
     rules: Option<String>,
+    /// For other programs: the program beside this command that finds what a witness lacks
+    #[arg(long, value_name = "NAME", conflicts_with = "genesis", value_parser = dry_run::check_name)]
+    dry_run: Option<String>,
     /// A range program whose proof the leaf verifies. Its key is put before the rules
     #[arg(long, value_name = "ELF", conflicts_with = "genesis")]
     range: Option<PathBuf>,
@@ -47,11 +57,7 @@ pub struct Options {
 pub fn make(options: &Options) -> Result<()> {
     let folder = &options.folder;
     ensure!(!folder.exists(), "{} exists. Name a new folder", folder.display());
-    let mut rules = match (&options.genesis, &options.rules) {
-        (Some(file), _) => evm::rules(&read(file)?)
-            .with_context(|| format!("{} is not a genesis that can be proven", file.display()))?,
-        (_, rules) => unhex(rules.as_deref().unwrap_or_default()).context("--rules")?,
-    };
+    let (mut rules, dry_run) = constants(options)?;
     if options.allow_withdrawals {
         rules = evm::allow_withdrawals(&rules)?;
         eprintln!("Warning: with withdrawals, validators can create any amount of ether.");
@@ -75,7 +81,8 @@ pub fn make(options: &Options) -> Result<()> {
     if let Some((key, _)) = range {
         rules.splice(..0, key.0);
     }
-    let settings = Settings { circuit: circuit.map(Hex), program, range: range.map(|it| it.1) };
+    let range = range.map(|(_, hash)| hash);
+    let settings = Settings { circuit: circuit.map(Hex), program, range, dry_run };
     let program = Program { key, rules: sha256(&rules) };
     let development = circuit != Some(circuit::official());
     let verifier = options.sp1_verifier.zip(circuit);
@@ -101,6 +108,29 @@ pub fn make(options: &Options) -> Result<()> {
         println!("Its proofs can be forged, so it deploys on development chains only.");
     }
     Ok(())
+}
+
+/// Returns the rules, and the name of the program's dry run.
+fn constants(options: &Options) -> Result<(Vec<u8>, Option<String>)> {
+    let parse = |file: &PathBuf| {
+        genesis::parse(&read(file)?).with_context(|| format!("cannot use {}", file.display()))
+    };
+    match (&options.genesis, &options.op_node_config, &options.l1_genesis) {
+        (Some(genesis), Some(rollup), Some(l1)) => {
+            let rules = op_evm::rules(&parse(genesis)?, &parse(rollup)?, &parse(l1)?);
+            Ok((rules.context("op-evm cannot prove this chain")?, Some(op_evm::DRY_RUN.into())))
+        }
+        (Some(file), ..) => {
+            let rules = evm::rules(&read(file)?).with_context(|| {
+                format!("{} is not a genesis that can be proven", file.display())
+            })?;
+            Ok((rules, Some(evm::DRY_RUN.into())))
+        }
+        _ => {
+            let rules = unhex(options.rules.as_deref().unwrap_or_default()).context("--rules")?;
+            Ok((rules, options.dry_run.clone()))
+        }
+    }
 }
 
 /// Returns SP1's key of the program, and the hash of its file.

@@ -42,10 +42,10 @@ pub fn answer(
     Ok("done")
 }
 
-/// The cycles of a block's leaf.
-pub fn cycles(keys: &KeyFolder, witness: &Witness) -> Result<u64> {
+/// Runs a block's leaf without proving it.
+pub fn execute(keys: &KeyFolder, witness: &Witness) -> Result<Execution> {
     let work = Work { keys, prover: &provers::Quick, task: &Task::unattended() };
-    Ok(work.execute(&work.leaf(witness, Address::default())?)?.cycles)
+    work.execute(&work.leaf(witness, Address::default())?)
 }
 
 struct Work<'a> {
@@ -70,9 +70,9 @@ impl Work<'_> {
     fn leaf(&self, witness: &Witness, prover: Address) -> Result<Run> {
         let (parent, header) = (header(&witness.parent)?, header(&witness.header)?);
         let mut bytes = witness_bytes(witness)?;
-        if let Some(parts) = witness.parts.as_ref().filter(|_| witness.data["source"] == "evm") {
+        if let (Some(program), Some(parts)) = (&self.keys.dry_run, &witness.parts) {
             self.task.enter("completing the witness");
-            bytes = dry_run::complete(&self.keys.rules, &bytes, parts)?;
+            bytes = dry_run::complete(program, &self.keys.rules, &bytes, parts)?;
         }
         let (witness, inner) = self.prove_range(bytes)?;
         let mode = Mode::Leaf { rules: &self.keys.rules, parent, header, witness: &witness };

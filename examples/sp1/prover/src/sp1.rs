@@ -37,6 +37,8 @@ pub struct Inner {
 pub struct Execution {
     pub public_values: Vec<u8>,
     pub cycles: u64,
+    /// SP1's estimate of the work of a proof. Unlike the cycles, it includes the precompiles.
+    pub prover_gas: Option<u64>,
 }
 
 pub fn verifying_key(elf: &[u8]) -> Result<Vec<u8>> {
@@ -128,7 +130,8 @@ fn execute(run: &Run) -> Result<Result<Execution, String>> {
         let message = stderr.lines().filter(is_message).collect::<Vec<_>>().join(" ");
         return Ok(Err(format!("the program refuses it: {}", message.trim())));
     }
-    Ok(Ok(Execution { public_values, cycles: report.total_instruction_count() }))
+    let (cycles, prover_gas) = (report.total_instruction_count(), report.gas());
+    Ok(Ok(Execution { public_values, cycles, prover_gas }))
 }
 
 /// SP1's verifier on L1 wants four bytes of its own hash before the proof.

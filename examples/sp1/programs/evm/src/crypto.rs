@@ -1,11 +1,9 @@
 //! The cryptography that ethrex asks its host for.
 //!
-//! Hashes, signatures and modular products go to SP1's precompiles. BLS12-381 comes from arkworks,
+//! Hashes, signatures, modular products and BN254 go to SP1's precompiles. BLS12-381 comes from arkworks,
 //! because ethrex has it only as a C library. All else is ethrex's own Rust.
 
 use crate::bls12_381::{self as bls, Fp, G1Bytes, G2Bytes};
-#[cfg(not(feature = "plain"))]
-use crate::precompiles;
 use ethrex_crypto::{Crypto, CryptoError};
 
 type Result<T> = core::result::Result<T, CryptoError>;
@@ -28,6 +26,31 @@ impl Crypto for Sp1Crypto {
     #[cfg(not(feature = "plain"))]
     fn mulmod256(&self, a: &[u8; 32], b: &[u8; 32], modulus: &[u8; 32]) -> [u8; 32] {
         precompiles::mulmod(a, b, modulus)
+    }
+
+    #[cfg(not(feature = "plain"))]
+    fn sha256(&self, input: &[u8]) -> [u8; 32] {
+        precompiles::sha256(input)
+    }
+
+    #[cfg(not(feature = "plain"))]
+    fn secp256r1_verify(&self, hash: &[u8; 32], signature: &[u8; 64], key: &[u8; 64]) -> bool {
+        precompiles::verify_p256(hash, signature, key)
+    }
+
+    #[cfg(not(feature = "plain"))]
+    fn bn254_g1_add(&self, a: &[u8], b: &[u8]) -> Result<[u8; 64]> {
+        precompiles::bn254::add(a, b).ok_or(CryptoError::InvalidPoint("BN254"))
+    }
+
+    #[cfg(not(feature = "plain"))]
+    fn bn254_g1_mul(&self, point: &[u8], scalar: &[u8]) -> Result<[u8; 64]> {
+        precompiles::bn254::multiply(point, scalar).ok_or(CryptoError::InvalidPoint("BN254"))
+    }
+
+    #[cfg(not(feature = "plain"))]
+    fn bn254_pairing_check(&self, pairs: &[(&[u8], &[u8])]) -> Result<bool> {
+        precompiles::bn254::check_pairing(pairs).ok_or(CryptoError::InvalidPoint("BN254"))
     }
 
     fn verify_kzg_proof(&self, z: &[u8; 32], y: &[u8; 32], blob: &Fp, proof: &Fp) -> Result<()> {

@@ -4,8 +4,6 @@
 pub mod block;
 mod bls12_381;
 mod crypto;
-#[cfg(not(feature = "plain"))]
-mod precompiles;
 
 use ethrex_common::constants::EMPTY_WITHDRAWALS_HASH;
 use ethrex_common::types::ChainConfig;

@@ -1,0 +1,16 @@
+//! `lignum-sp1` runs this before each leaf of an OP Stack chain. `prover/src/dry_run.rs` has the format.
+
+use statement::{Frames, frames};
+use std::io::{Read, Write};
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let mut input = Vec::new();
+    std::io::stdin().read_to_end(&mut input)?;
+    let [rules, witness, ref parts @ ..] = Frames(&input).rest()?[..] else {
+        return Err("the input has no witness. Only lignum-sp1 runs this program".into());
+    };
+    // The key folder's own program says what is wrong with a witness that cannot be decoded.
+    let (witness, missing) = op_evm_dry_run::complete(rules, witness, parts)
+        .unwrap_or_else(|_| (witness.to_vec(), Vec::new()));
+    Ok(std::io::stdout().write_all(&[frames([witness]), frames(missing)].concat())?)
+}
