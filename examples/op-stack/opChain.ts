@@ -45,7 +45,7 @@ export class OpChain {
     return (await this.#opNode(SyncStatus, "optimism_syncStatus")).finalized_l2.number
   }
 
-  async block(height: number): Promise<Schema.JsonObject> {
+  async block(height: number): Promise<Schema.JsonObject & { readonly inbox: string }> {
     const inbox = await this.#l1HeadOf(height)
     const { gasUsed, timestamp, ...hashes } = await this.#executed(height)
     return { height, ...hashes, inbox, gas: String(BigInt(gasUsed)), timestamp: String(BigInt(timestamp)) }

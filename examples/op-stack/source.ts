@@ -1,13 +1,19 @@
 /**
- * An OP Stack chain as a `command` source: `node source.ts EXECUTION_URL OP_NODE_URL`.
+ * An OP Stack chain as a `command` source: `node source.ts EXECUTION_URL OP_NODE_URL L1_URL`.
+ * Without L1's URL it has no witnesses, as for a prover whose range program fetches its own.
  */
 import { Schema } from "effect"
+import { writeFile } from "node:fs/promises"
 import { createInterface } from "node:readline"
+import { Bytes, frames } from "./encoding.ts"
 import { type Call, OpChain, Pruned } from "./opChain.ts"
+import { Witnesses } from "./witness.ts"
 
 const Request = Schema.fromJsonString(Schema.Union([
-  Schema.Struct({ request: Schema.Literals(["final", "witness"]) }),
-  Schema.Struct({ request: Schema.Literal("block"), height: Schema.Int })
+  Schema.Struct({ request: Schema.Literal("final") }),
+  Schema.Struct({ request: Schema.Literal("block"), height: Schema.Int }),
+  Schema.Struct({ request: Schema.Literal("witness"), from: Schema.Int, to: Schema.Int, output: Schema.String }),
+  Schema.Struct({ request: Schema.Literal("part"), hash: Bytes })
 ]))
 
 const Reply = Schema.Union([
@@ -25,26 +31,37 @@ const connect = (name: string, url: string): Call => async (result, method, ...p
   throw new Error(`${name} refuses ${method}: ${reply.error.message}`, { cause: reply.error.message })
 }
 
-const answer = async (chain: OpChain, line: string): Promise<Schema.JsonObject> => {
+const answer = async (chain: OpChain, witnesses: Witnesses | undefined, line: string): Promise<Schema.JsonObject> => {
   const asked = Schema.decodeSync(Request)(line)
   switch (asked.request) {
-    case "final":
-      return { height: await chain.finalHeight() }
+    case "final": {
+      const height = await chain.finalHeight()
+      // `lignum deploy` starts the rollup there, and op-evm reads the chain's settings from a block's first transaction.
+      if (witnesses && height === 0) throw new Error("only the genesis is final, and op-evm must start after it. Wait for block 1")
+      return { height, parts: witnesses !== undefined }
+    }
     case "block":
       return chain.block(asked.height)
-    case "witness":
-      // A STAND-IN, as the proofs are. A real chain runs the host of its range program here.
-      return { file: false }
+    case "witness": {
+      if (witnesses === undefined) return { file: false }
+      const { inbox } = await chain.block(asked.to)
+      await writeFile(asked.output, frames(await witnesses.of(asked.from, asked.to, inbox)))
+      return { file: true }
+    }
+    case "part":
+      return { part: await witnesses?.part(asked.hash) ?? null }
   }
 }
 
 const urls = process.argv.slice(2)
-if (urls.length !== 2 || !urls.every((url) => /^https?:\/\//.test(url))) {
-  console.error("usage: node source.ts EXECUTION_URL OP_NODE_URL, each like http://127.0.0.1:9545")
+if (urls.length < 2 || urls.length > 3 || !urls.every((url) => /^https?:\/\//.test(url))) {
+  console.error("usage: node source.ts EXECUTION_URL OP_NODE_URL [L1_URL], each like http://127.0.0.1:9545")
   process.exit(2)
 }
-const chain = new OpChain(connect("the execution node", urls[0]!), connect("op-node", urls[1]!))
+const execution = connect("the execution node", urls[0]!)
+const chain = new OpChain(execution, connect("op-node", urls[1]!))
+const witnesses = urls[2] === undefined ? undefined : new Witnesses(execution, connect("L1's node", urls[2]))
 const refusal = (error: Error): Schema.JsonObject => ({ error: error.message, pruned: error instanceof Pruned })
 for await (const line of createInterface({ input: process.stdin })) {
-  console.log(JSON.stringify(await answer(chain, line).catch(refusal)))
+  console.log(JSON.stringify(await answer(chain, witnesses, line).catch(refusal)))
 }

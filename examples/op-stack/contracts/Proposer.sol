@@ -55,8 +55,8 @@ contract Proposer is L1History {
         returns (bytes32 root, uint256 height)
     {
         KeccakHeader.requireProven(batch, stateUpdate);
-        // A proof also holds for an invented L1 with invented deposits. The program links each inbox to the one
-        // before, so this check covers the batches without a game, too.
+        // A proof also holds for an invented L1 with invented deposits. The program links all L1 blocks that it
+        // has read to the newest inbox, so this check covers the batches without a game, too.
         require(l1BlockHash(l1Number) == batch.inbox, OtherL1Block(l1Number));
 
         bytes32 l2Hash = keccak256(l2Header);

@@ -22,7 +22,7 @@ const followed = {
   "examples/bridge/README.md": "test/e2e/examples/Bridge.heavy.test.ts",
   "examples/cometbft/README.md": "test/e2e/examples/CometBft.long.test.ts",
   "examples/evm/README.md": "test/e2e/examples/Evm.heavy.test.ts",
-  "examples/op-stack/README.md": "test/e2e/op-stack/Withdrawal.long.test.ts",
+  "examples/op-stack/README.md": "test/e2e/op-stack/settling.ts",
   "examples/python/README.md": "test/e2e/examples/PythonRollup.heavy.test.ts",
   "ops/README.md": "test/e2e/guides/Service.heavy.test.ts"
 }

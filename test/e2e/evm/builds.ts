@@ -21,11 +21,11 @@ export const buildGeth = () => buildGo("geth", "github.com/ethereum/go-ethereum/
 /** As in SP1, arithmetic wraps around. More optimisation would cost more time than it saves. */
 const profile = ["opt-level=1", "debug=false", "debug-assertions=false", "overflow-checks=false", "incremental=false"]
 
-/** Builds `examples/sp1/dry-run/examples/judge.rs`, which takes minutes the first time. */
-export const buildJudge = () => {
+/** Builds the example of a dry run's crate in `examples/sp1`, which takes minutes the first time. */
+export const buildJudge = (crate = "evm-dry-run", example = "judge") => {
   const target = process.env.CARGO_TARGET_DIR ?? join(buildFolder, "sp1/judge")
   const settings = profile.flatMap((setting) => ["--config", `profile.dev.${setting}`])
-  const words = ["build", "--locked", "--quiet", "--package", "evm-dry-run", "--example", "judge", ...settings]
+  const words = ["build", "--locked", "--quiet", "--package", crate, "--example", example, ...settings]
   execFileSync("cargo", [...words, "--target-dir", target], { cwd: join(packageRoot, "examples/sp1"), stdio })
-  return join(target, "debug/examples/judge")
+  return join(target, "debug/examples", example)
 }

@@ -91,7 +91,7 @@ const wallets = Array.from({ length: 12 }, (_, i) => privateKeyToAccount(keccak2
 /** Lets a wallet run the code at an address (EIP-7702). */
 const delegation = async ({ client }, wallet, address) => {
   const nonce = await client.getTransactionCount(wallet)
-  return { to: wallet.address, authorizationList: [await wallet.signAuthorization({ address, chainId: 1_337, nonce })] }
+  return { to: wallet.address, authorizationList: [await wallet.signAuthorization({ address, chainId: client.chain.id, nonce })] }
 }
 
 /** A creation that uses some tools, each with gas that may end at any of its steps. */

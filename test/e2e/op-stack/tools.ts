@@ -1,10 +1,11 @@
 /** What the tests of `examples/op-stack` share. */
-import { assert } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
+import assert from "node:assert/strict"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { createWalletClient, fromRlp, http, keccak256, pad, parseAbi, publicActions, toBytes, toHex, toRlp } from "viem"
+import { createWalletClient, fromRlp, http, keccak256, pad, parseAbi, publicActions, toHex, toRlp } from "viem"
 import { proposerAbi } from "../../../examples/op-stack/abi.ts"
+import { encodeHeader } from "../../../examples/op-stack/encoding.ts"
 import games from "../../../examples/op-stack/games.json" with { type: "json" }
 import { l1Account } from "../../../src/devnet/Chain.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
@@ -45,23 +46,6 @@ export const connect = (url, index, chain = { id: 31337 }) => {
       assert.strictEqual(answer, error)
     })
   }))
-}
-
-/** The RLP header of a block in JSON-RPC's form, from Prague or Isthmus on. */
-export const encodeHeader = (block) => {
-  const bytes = (...names) => names.map((name) => block[name])
-  const numbers = (...names) => bytes(...names).map((hex) => BigInt(hex) === 0n ? "0x" : toHex(toBytes(BigInt(hex))))
-  const header = toRlp([
-    ...bytes("parentHash", "sha3Uncles", "miner", "stateRoot", "transactionsRoot", "receiptsRoot", "logsBloom"),
-    ...numbers("difficulty", "number", "gasLimit", "gasUsed", "timestamp"),
-    ...bytes("extraData", "mixHash", "nonce"),
-    ...numbers("baseFeePerGas"),
-    ...bytes("withdrawalsRoot"),
-    ...numbers("blobGasUsed", "excessBlobGas"),
-    ...bytes("parentBeaconBlockRoot", "requestsHash")
-  ])
-  assert.strictEqual(keccak256(header), block.hash)
-  return header
 }
 
 export const headerAt = (client, number) => Effect.map(client.rpc("eth_getBlockByNumber", toHex(number), false), encodeHeader)

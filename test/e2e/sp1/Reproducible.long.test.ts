@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from "node:child_process"
+import { execFile } from "node:child_process"
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { basename, join } from "node:path"
@@ -6,17 +6,14 @@ import { promisify } from "node:util"
 import { sha256 } from "viem"
 import { expect, it } from "vitest"
 import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
-import { hasRust } from "../../support/rust.ts"
-
-const hasMicromamba = spawnSync("micromamba", ["--version"]).status === 0
-if (!hasMicromamba) console.warn("The programs of examples/sp1 are not built, because this machine has no micromamba.")
+import { canBuildSp1 } from "../../support/rust.ts"
 
 const programsOf = async (sources, out) => {
   await promisify(execFile)(join(sources, "build.sh"), ["programs"], { env: { ...process.env, SP1_BUILD: out } })
   return Object.fromEntries(readdirSync(join(sources, "programs")).map((name) => [name, sha256(readFileSync(join(out, `bin/${name}.elf`)))]))
 }
 
-it.skipIf(!hasRust || !hasMicromamba)("builds in two folders give the same programs", { timeout: 3_600_000 }, async ({ onTestFinished }) => {
+it.skipIf(!canBuildSp1())("builds in two folders give the same programs", { timeout: 3_600_000 }, async ({ onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-programs-"))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const sources = join(packageRoot, "examples/sp1")

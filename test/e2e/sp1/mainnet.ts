@@ -1,11 +1,12 @@
 /** Executes recorded blocks of mainnet with the program `evm`, in SP1's VM. */
 import assert from "node:assert/strict"
-import { spawnSync } from "node:child_process"
 import { readdirSync, readFileSync, rmSync } from "node:fs"
 import { resolve } from "node:path"
 import { keccak256, toHex } from "viem"
 import { Programs } from "../../../bench/chain/Programs.ts"
 import { looksLikeBlock, partsOf, readBlock } from "../../../bench/ethereum/RecordedBlocks.ts"
+import { costBars } from "./costs.ts"
+import { execute } from "./execute.ts"
 import { childOf, genesis } from "./headers.ts"
 import { count, makeKeys, say } from "./tools.ts"
 
@@ -20,41 +21,42 @@ const config = {
   depositContractAddress: "0x00000000219ab540356cbb839cbe05303d7705fa"
 }
 
-const programs = ["evm", "evm-plain"]
-
 /** The header has mainnet's own state root, so the program accepts the block only if it reaches that root. */
-const blockBars = (files, path) => {
+const blockBars = async (files, path, programs) => {
   const file = readFileSync(path)
   const [recorded, { ancestors, block, codes, nodes }] = [readBlock(path, file), partsOf(file)]
   const parent = genesis(recorded.parent.stateRoot, recorded.parent.hash)
   const header = childOf(parent, { gas: recorded.gasUsed, stateRoot: recorded.stateRoot, transactionsRoot: recorded.hash })
-  const execute = (program) => {
+  const executeWith = (program) => {
     const [state, contracts, headers] = [nodes, codes, ancestors].map((list) => list.map((each) => toHex(each)))
     files.write("answers.json", [{ block: toHex(block), witness: { state, codes: contracts, headers } }])
-    files.write("witness.json", { parent, header, data: { source: "evm" }, file: files.at("answers.json") })
-    return spawnSync("lignum-sp1", ["execute", files.at(program), files.at("witness.json")], { encoding: "utf8" })
+    return execute(files.at(program), { parent, header, data: { source: "evm" }, file: files.at("answers.json") })
   }
   say(`executing mainnet's block ${recorded.number}, of ${recorded.gasUsed} gas`)
-  const cycles = programs.map((program) => {
-    const { status, stderr, stdout } = execute(program)
-    assert.equal(status, 0, stderr)
-    return { id: `${recorded.number}-${program}`, value: JSON.parse(stdout).cycles, unit: "cycles" }
-  })
+  const bars = []
+  for (const program of programs) {
+    const run = await executeWith(program)
+    assert.ok(run.cycles, run.said)
+    const id = `${recorded.number}-${program}`
+    bars.push({ id, value: run.cycles, unit: "cycles" }, ...costBars(id, { ...run, gas: Number(recorded.gasUsed) }))
+  }
   nodes.find((node) => keccak256(node) === parent.stateRoot)[40] ^= 1
-  const isRefused = execute("evm").stderr.includes("the program refuses it: EVM block")
-  return [...cycles, count(`${recorded.number}-changed-witness-refused`, Number(isRefused), { atLeast: 1 })]
+  const isRefused = (await executeWith(programs[0])).said.includes("the program refuses it: EVM block")
+  return [...bars, count(`${recorded.number}-changed-witness-refused`, Number(isRefused), { atLeast: 1 })]
 }
 
 /** Finds the blocks at once, so that a wrong folder fails before the build. The result executes them. */
-export const mainnetBars = (folder) => {
+export const mainnetBars = (folder, programs) => {
   const paths = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile()).map(({ name }) => resolve(folder, name))
   const blocks = paths.filter((path) => looksLikeBlock(readFileSync(path)))
   assert.notEqual(blocks.length, 0, `${folder} has no input of zisk-eth-client's stateless validator`)
-  return () => {
+  return async () => {
     const files = new Programs()
     process.on("exit", () => rmSync(files.folder, { recursive: true }))
     files.write("genesis.json", { config })
     for (const program of programs) makeKeys(files.at(program), program, "--quick", "--allow-withdrawals", "--genesis", files.at("genesis.json"))
-    return blocks.flatMap((path) => blockBars(files, path))
+    const bars = []
+    for (const path of blocks) bars.push(...await blockBars(files, path, programs))
+    return bars
   }
 }

@@ -27,12 +27,39 @@ const recovery = () => {
 }
 
 const p256Calls = () => {
-  const [signature, key] = [toHex(p256.sign(hexToBytes(message), secret, { prehash: false })), slice(toHex(p256.getPublicKey(secret, false)), 1)]
-  return [[true, concat([message, signature, key])], [false, concat([words(1), signature, key])], [false, concat([message, signature, words(0, 0)])]]
+  const { n, p } = p256.Point.CURVE()
+  const signed = (hash, key) => {
+    const { r, s } = p256.Signature.fromBytes(p256.sign(hexToBytes(words(hash)), hexToBytes(words(key)), { prehash: false }))
+    return { hash, r, s, ...p256.Point.BASE.multiply(key).toAffine() }
+  }
+  const call = (hasResult, { hash, r, s, x, y }) => [hasResult, words(hash, r, s, x, y)]
+  const usual = signed(message, BigInt(toHex(secret)))
+  const wrong = [{ hash: 1 }, { x: 0, y: 0 }, { y: usual.y + 1n }, { y: p - usual.y }, { x: p }, { r: 0 }, { r: n }, { s: 0 }, { s: n }]
+  return [
+    call(true, usual),
+    call(true, { ...usual, s: n - usual.s }),
+    // The hash is 0, or above the group's order. The key is the generator, or its opposite.
+    ...[[0, 7n], [maxUint256, 7n], [message, 1n], [message, n - 1n]].map(([hash, key]) => call(true, signed(hash, key))),
+    // The two terms cancel.
+    call(false, { ...signed(message, 1n), hash: n - 5n, r: 5 }),
+    ...wrong.map((change) => call(false, { ...usual, ...change }))
+  ]
 }
 
 const bnG1 = (times) => words(...Object.values(bn254.G1.Point.BASE.multiply(times).toAffine()))
 const bnG2 = (times) => words(...Object.values(bn254.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c1, c0]))
+
+const [bnModulus, bnOrder] = [bn254.fields.Fp.ORDER, bn254.fields.Fr.ORDER]
+
+/** A point of the twisted curve that is outside of the subgroup. */
+const bnOutsider = () => {
+  const { Fp2 } = bn254.fields
+  const y = Fp2.sqrt(Fp2.add(Fp2.ONE, bn254.G2.Point.CURVE().b))
+  return words(0, 1, y.c1, y.c0)
+}
+
+/** Off the curve, and on it with a coordinate that is not reduced. */
+const bnInvalid = [words(1, 3), words(0, 1), words(bnModulus + 1n, 2), words(1, bnModulus + 2n), words(bnModulus, 0)]
 
 const [modulus, order] = [bls.fields.Fp.ORDER, bls.fields.Fr.ORDER]
 const fields = (...numbers) => concat(numbers.map((number) => toHex(BigInt(number), { size: 64 })))
@@ -58,7 +85,7 @@ const [inG1, inG2] = [curveCalls(g1, fields(0, 0)), curveCalls(g2, fields(0, 0, 
 
 const callsByAddress = {
   0x01: recovery(),
-  0x02: [[true, "0x"], [true, bytes(200)]],
+  0x02: [0, 1, 55, 56, 63, 64, 119, 120, 200].map((length) => [true, bytes(length)]),
   0x03: [[true, "0x"], [true, bytes(200)]],
   0x04: [[true, bytes(300)]],
   0x05: [
@@ -67,13 +94,29 @@ const callsByAddress = {
     [true, words(32, 32, 32, 3, 5, 0)],
     [false, words(1_025, 1, 1)]
   ],
-  0x06: [[true, concat([bnG1(2n), bnG1(3n)])], [true, concat([bnG1(2n), bnG1(2n)])], [true, "0x"], [false, words(1, 3, 1, 2)]],
-  0x07: [[true, concat([bnG1(2n), words(maxUint256)])], [true, concat([bnG1(2n), words(0)])], [false, words(1, 3, 2)]],
-  0x08: [
-    [true, concat([bnG1(6n), bnG2(1n), bnG1(bn254.fields.Fr.ORDER - 2n), bnG2(3n)])],
-    [true, concat([bnG1(6n), bnG2(1n)])],
+  0x06: [
+    ...[bnG1(3n), bnG1(2n), bnG1(bnOrder - 2n), words(0, 0)].map((other) => [true, concat([bnG1(2n), other])]),
+    [true, concat([words(0, 0), bnG1(2n)])],
     [true, "0x"],
-    [false, concat([bnG1(6n), words(1, 2, 3, 4)])]
+    ...bnInvalid.map((point, i) => [false, concat(i % 2 === 0 ? [point, bnG1(1n)] : [words(0, 0), point])])
+  ],
+  0x07: [
+    ...[maxUint256, 0, 1, bnOrder - 1n, bnOrder, bnOrder + 1n, 2n * bnOrder + 2n].map((times) => [true, concat([bnG1(2n), words(times)])]),
+    ...[bnG1(1n), bnG1(bnOrder - 1n), words(0, 0)].map((point) => [true, concat([point, words(5)])]),
+    ...bnInvalid.map((point) => [false, concat([point, words(0)])])
+  ],
+  0x08: [
+    [true, concat([bnG1(6n), bnG2(1n), bnG1(bnOrder - 2n), bnG2(3n)])],
+    [true, concat([bnG1(6n), bnG2(1n)])],
+    [true, concat([words(0, 0), bnG2(1n), bnG1(6n), words(0, 0, 0, 0)])],
+    [true, concat([words(0, 0), bnG2(1n), bnG1(6n), bnG2(1n)])],
+    [true, "0x"],
+    [false, concat([bnG1(6n), words(1, 2, 3, 4)])],
+    [false, concat([bnG1(6n), bnOutsider()])],
+    [false, concat([words(0, 0), bnOutsider()])],
+    [false, concat([bnG1(6n), words(bnModulus, 0, 0, 0)])],
+    ...bnInvalid.slice(0, 3).map((point) => [false, concat([point, words(0, 0, 0, 0)])]),
+    [false, bnG1(6n)]
   ],
   0x09: [[true, concat(["0x0000000c", bytes(208), "0x01"])], [false, concat(["0x0000000c", bytes(208), "0x02"])]],
   0x0a: [[true, evaluation(9, 9)], [false, evaluation(9, 8)], [false, evaluation(order + 9n, 9)]],
@@ -94,6 +137,30 @@ const callsByAddress = {
 export const precompileCalls = Object.entries(callsByAddress).map(([address, calls]) =>
   calls.map(([hasResult, input]) => ({ target: pad(toHex(Number(address)), { size: 20 }), hasResult, input }))
 )
+
+const sampleOf = (address, input = callsByAddress[address][0][1]) => ({ target: toHex(address, { size: 20 }), input })
+
+/** A call of each precompile, to measure its costs. */
+export const samples = {
+  ecrecover: sampleOf(0x01),
+  sha256: sampleOf(0x02, bytes(2_000)),
+  ripemd160: sampleOf(0x03, bytes(2_000)),
+  identity: sampleOf(0x04, bytes(2_000)),
+  modexp: sampleOf(0x05, words(32, 32, 32, 3, maxUint256, bnModulus)),
+  "bn254-add": sampleOf(0x06),
+  "bn254-mul": sampleOf(0x07),
+  "bn254-pairing": sampleOf(0x08),
+  blake2f: sampleOf(0x09, concat(["0x00001000", bytes(208), "0x01"])),
+  kzg: sampleOf(0x0a),
+  "bls-g1-add": sampleOf(0x0b),
+  "bls-g1-msm": sampleOf(0x0c, concat([g1(2n), words(message)])),
+  "bls-g2-add": sampleOf(0x0d),
+  "bls-g2-msm": sampleOf(0x0e, concat([g2(2n), words(message)])),
+  "bls-pairing": sampleOf(0x0f),
+  "bls-map-g1": sampleOf(0x10, fields(message)),
+  "bls-map-g2": sampleOf(0x11, fields(message, 7)),
+  p256: sampleOf(0x100)
+}
 
 /** Operands of MULMOD, which the program also leaves to SP1. */
 export const products = [[maxUint256, maxUint256, 7n], [maxUint256, maxUint256 - 1n, maxUint256], [3n, 5n, 0n], [3n, 5n, 1n], [2n ** 255n, 6n, 2n ** 255n + 1n]]

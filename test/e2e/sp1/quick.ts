@@ -26,7 +26,7 @@ const checkProgram = ({ programs }, name, witnesses, ...options) => {
 }
 
 /** Makes a block for each precompile. The program settles them only if it has geth's result for every call. */
-const callPrecompiles = async (geth) => {
+export const callPrecompiles = async (geth) => {
   const [{ contractAddress: to }] = await geth.makeBlock([{ data: await compile(join(import.meta.dirname, "Recorder.sol")) }])
   const call = (functionName, args) => ({ to, gas: 500_000n, data: encodeFunctionData({ abi, functionName, args }) })
   for (const calls of precompileCalls) {

@@ -3,14 +3,14 @@ import { Schema } from "effect"
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
-import { brotliCompressSync } from "node:zlib"
-import { decodeFunctionData, hexToBytes } from "viem"
+import { decodeFunctionData } from "viem"
 import { accountOf } from "../../../bench/chain/Network.ts"
 import { readRoot } from "../../../bench/ethereum/readRoot.ts"
 import { cpuSeconds } from "../../../bench/rig/NodeProcess.ts"
 import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { Header } from "../../../src/domain/Block.ts"
 import { traffic } from "./Geth.ts"
+import { recordUpdate } from "./recordUpdate.ts"
 import { refusalBars } from "./refusals.ts"
 import { compile, evmExample, runEffect, withRollup } from "./Rollup.ts"
 import { build, count, makeKeys, say } from "./tools.ts"
@@ -48,23 +48,12 @@ const awaitUpdate = async (rollup) => {
   }
 }
 
-/** Writes what `Update.test.ts` settles from a copy beside it, and returns the update's gas. */
+/** Records the update, and also returns its gas. */
 const saveUpdate = async ({ join: { stateUpdate }, l1, programs }, batches, verifier) => {
   const [{ transactionHash: hash }] = await l1.getContractEvents({ address: stateUpdate, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n })
-  const { args: [{ leaves, mergers, proof, submitter }] } = decodeFunctionData({ abi: stateUpdateAbi, data: (await l1.getTransaction({ hash })).input })
-  const [circuitHash, program, rules] = programs.read("keys/RollupVerifier.sol").match(/0x[\da-f]{64}/g)
-  const fixture = {
-    headers: [batches[0].parent, ...batches.map(({ header }) => header)],
-    provers: leaves.map(({ prover }) => prover),
-    mergers,
-    submitter,
-    proof,
-    circuit: circuitHash,
-    program,
-    rules,
-    sp1Verifier: brotliCompressSync(hexToBytes(verifier.code)).toString("base64")
-  }
-  writeFileSync(join(kept, "update.json"), `${JSON.stringify(fixture, undefined, 2)}\n`)
+  const [sent] = decodeFunctionData({ abi: stateUpdateAbi, data: (await l1.getTransaction({ hash })).input }).args
+  const headers = [batches[0].parent, ...batches.map(({ header }) => header)]
+  const fixture = recordUpdate(join(kept, "update.json"), { headers, sent, keys: programs.at("keys"), sp1Verifier: verifier.code })
   return { fixture, gas: Number((await l1.getTransactionReceipt({ hash })).gasUsed) }
 }
 

@@ -1,7 +1,7 @@
 /** Where the SP1 example is built, and how its programs are run. */
 import { spawnSync } from "node:child_process"
 import { delimiter, join, resolve } from "node:path"
-import { buildFolder } from "../../../src/platform/process/Folders.ts"
+import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
 
 export const build = resolve(process.env.SP1_BUILD ?? join(buildFolder, "sp1"))
 export const bin = join(build, "bin")
@@ -15,6 +15,11 @@ export const say = (line) => console.error(`${new Date().toISOString().slice(11,
 export const run = (program, ...words) => {
   const { error, status } = spawnSync(program, words, { stdio: ["ignore", 2, 2] })
   if (status !== 0) throw new Error(`${program} ${error === undefined ? "has failed" : "is not installed"}`)
+}
+
+export const buildSp1 = (...more) => {
+  say("building lignum-sp1 and its programs")
+  run(join(packageRoot, "examples/sp1/build.sh"), "prover", "programs", ...more)
 }
 
 export const makeKeys = (folder, program, ...options) => run("lignum-sp1", "keys", folder, "--program", join(bin, `${program}.elf`), ...options)
