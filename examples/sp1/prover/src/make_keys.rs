@@ -27,6 +27,7 @@ pub struct Options {
     op_node_config: Option<PathBuf>,
     /// For the program `op-evm`: L1's genesis file, or its section `config`, for the price of blobs
     #[arg(long, value_name = "FILE", requires = "op_node_config")]
+    #[arg(conflicts_with_all = ["rules", "allow_withdrawals"])]
     l1_genesis: Option<PathBuf>,
     /// For the program `evm`: accept withdrawals, with which validators can create ether
     #[arg(long, conflicts_with = "rules")]
