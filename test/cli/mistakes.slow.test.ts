@@ -7,6 +7,7 @@ import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeF
 import { createServer } from "node:net"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
+import { fileURLToPath } from "node:url"
 import { toHex } from "viem"
 import { accountCheck } from "../../src/prover/checks/L1Checks.ts"
 import { toAddress } from "../../src/domain/Hash.ts"
@@ -34,9 +35,9 @@ const mountDisk = (folder: string, size: string) => {
   return () => void execFileSync("umount", ["-l", folder])
 }
 
-const withOtherKeys = (system: string) => (folder: string) => {
+const withOtherKeys = (folder: string) => {
   const file = join(folder, "addresses.json")
-  const proofSystems = { [system]: { id: 1, verifier: toHex(6n, { size: 20 }), verifyingKeys: toHex(2n, { size: 32 }) } }
+  const proofSystems = { groth16: { id: 1, verifier: toHex(6n, { size: 20 }), verifyingKeys: toHex(2n, { size: 32 }) } }
   writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")) as object, proofSystems }))
 }
 
@@ -86,11 +87,11 @@ describe("lignum node answers", () => {
       says: [/node\.db/, /another process/]
     },
     "proving keys of another rollup": {
-      make: withOtherKeys("ultrahonk"),
+      config: () => ({ ...onL1(), proving: { keys: fileURLToPath(new URL("../../examples/python/keys", import.meta.url)) } }),
       says: [/do not match the contracts/, /set `proving\.keys` to the keys of that deployment/i]
     },
     "proving keys that may be those of an upgrade, while L1 is down": {
-      make: withOtherKeys("groth16"),
+      make: withOtherKeys,
       says: [/L1Unavailable/, /keeps asking/],
       passes: true
     },

@@ -243,7 +243,8 @@ describe("a rollup with all market rules", () => {
       yield* pass(30)
       assert.isNotEmpty(yield* said("TopUpsLimited"))
       assert.strictEqual((yield* said("Credited")).findLast(({ kind }) => kind === "refund").amount, 902_000n * 10n * gwei)
-      yield* assertSound(node)
+      // Pool, planner, exchange and settler start again once, with the successor's parameters.
+      yield* assertSound(node, 4)
       assert.deepStrictEqual(node.codes, new Set())
     }).pipe(Effect.provide(world("upgrade", {
       parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false, minPot: 1_000n } }),
