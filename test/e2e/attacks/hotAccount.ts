@@ -150,6 +150,8 @@ const estimatesTooLittle = Effect.gen(function*() {
   const attacked = yield* victim()
   attacked.provider.lie("eth_estimateGas", async (_, ask) => `0x${((BigInt(await ask() as string) * 7n) / 10n).toString(16)}`)
   yield* attacked.insist(10)
+  // On a busy machine, three attempts take longer.
+  for (let tries = 0; tries < 30 && (yield* attacked.alarms).length === 0; tries++) yield* attacked.insist(2)
   assert.strictEqual((yield* tipsPaid(attacked)).length, 3, "it stops after three")
   assert.deepStrictEqual(yield* attacked.alarms, ["RepeatedReverts"])
 })
