@@ -30,7 +30,7 @@ export const benches: Readonly<Record<string, Entry>> = {
   },
   chain: { summary: "four CometBFT validators settle their chain through kills, forks, a revert and an upgrade", load: () => import("./chain.ts") },
   busy: { summary: "a chain as busy as Base: lag, gas, and the speed of its validators", load: () => import("./busy.ts") },
-  gas: { summary: "gas of state updates and checkpoints on L1", load: () => import("./gas.ts") },
+  gas: { summary: "gas of updates and checkpoints on L1", load: () => import("./gas.ts") },
   ethereum: { summary: "three nodes settle recorded mainnet blocks from their witnesses, and refuse a changed one", load: () => import("./ethereum.ts") },
   forest: {
     summary: "the proof forest: adding a proof and asking for the next atoms, over 100,000 unproven blocks with 300,000 proofs",

@@ -42,7 +42,7 @@ const flags = {
   ),
   untilUpdates: Flag.Int("until-updates").pipe(
     Flag.withSchema(Schema.Int.check(Schema.isGreaterThan(0))),
-    Flag.withDescription("Stop after this many state updates since the folder's first start"),
+    Flag.withDescription("Stop after this many updates (L1 transactions that settle blocks) since the folder's first start"),
     Flag.optional
   ),
   json: Shared.json("Print only a JSON report, as the last line on exit"),
@@ -72,7 +72,7 @@ const flags = {
   validators: whole("validators", `Validators that certify checkpoints, at most ${maxValidators}`, defaults.validators, maxValidators),
   blocksPerUpdate: whole(
     "blocks-per-update",
-    `State updates cover this many blocks or a multiple, at most ${maxBlocksPerUpdate}`,
+    `Updates cover this many blocks or a multiple, at most ${maxBlocksPerUpdate}`,
     defaultDevnet.blocksPerUpdate,
     maxBlocksPerUpdate
   ),
@@ -204,7 +204,7 @@ export const devnet = Command.make(
   Command.withExamples([
     { command: "lignum devnet", description: "Prove and settle, live in the terminal" },
     { command: "lignum devnet --source http://127.0.0.1:9545", description: "Settle your own chain; its files stay in ./rehearsal" },
-    { command: "lignum devnet --until-updates 2 --json", description: "Stop after two state updates and print what happened" },
+    { command: "lignum devnet --until-updates 2 --json", description: "Stop after two updates and print what happened" },
     { command: "lignum devnet --operators 1", description: "Run a single prover operator on all cores" },
     { command: "lignum devnet --operators 1 --hosts 3", description: "Run one operator on three hosts, any of which may die" },
     { command: "lignum devnet --scenario fallback --json", description: "Play a scenario and print what was seen" },

@@ -84,7 +84,7 @@ const proving: Nouns = {
     load: async () => (await import("./claim.ts")).claim
   },
   updates: {
-    description: "Explain a rollup's state updates on L1",
+    description: "Explain the L1 transactions that settle blocks",
     verbs: {
       explain: async () => (await import("./updates/explain.ts")).updatesExplain
     }

@@ -87,7 +87,7 @@ export const makeOffice = <E>(
       askedAt = Number.NEGATIVE_INFINITY
       yield* present
       if (!named.every((each) => known.has(each))) {
-        const unknown = new LogsUnusable("the state update that events name is not active yet")
+        const unknown = new LogsUnusable("the contract StateUpdate that events name is not active yet")
         return yield* ask("CheckpointRegistry.stateUpdate", () => Promise.reject(unknown))
       }
       return known.size > before

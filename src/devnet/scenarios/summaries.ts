@@ -9,7 +9,7 @@ export const scenarioSummaries = {
   "led-runs": "provers lead runs of blocks in turn; an absent leader's run is settled later",
   copycat: "the turn-holder submits copied proofs; L1 reverts them, and it earns nothing",
   unprovable: "a block cannot be proven; it is reverted after the deadline, and updates go on",
-  successor: "a verifier is switched off; a new state update goes on, and nothing is lost",
+  successor: "a verifier is switched off; an upgrade replaces it, and nothing is lost",
   takeover: "a verifier is switched off; provers go on with the other proof system",
   "cost-shock": "proving costs five times as much; prices rise, and no block is reverted",
   reorg: "L1 drops five blocks; every node rolls back, and all is settled again, once",

@@ -160,7 +160,7 @@ export const unprovable: Scenario = {
     )
     const highest = Math.max(...dropped.map(({ number }) => number))
     yield* see(
-      "state updates go on beyond the reverted numbers",
+      "updates go on beyond the reverted numbers",
       Effect.map(
         onL1((events) => events.filter(isA("StateUpdated")).find(({ to }) => to.number > highest)),
         ({ at, from, submitter, to }) =>

@@ -131,7 +131,7 @@ export const setupConditions = {
     facts: { account: Address, sender: Address, stateUpdate: Address },
     message: ({ account, sender }) => `L1 refuses the updates of this node's key ${sender} while ${account} leads a run`,
     cure: ({ account, sender, stateUpdate }) => `From ${account}, call nameSender(${sender}) on ${stateUpdate}.`,
-    usualCure: "From the registered account, call `nameSender` on the state update contract, with the key's address."
+    usualCure: "From the registered account, call `nameSender` on the contract `StateUpdate`, with the key's address."
   }),
   EarningsElsewhere: kind({
     severity: "warning",

@@ -60,7 +60,7 @@ export const explainActivity = (activity: Activity, unit: Unit = blockUnit): str
     case "RacingDisabled":
       return "racing is disabled: waiting for this node's turn"
     case "VerifierOff":
-      return "the verifier of this node's proofs is switched off on L1: waiting for a new state update"
+      return "the verifier of this node's proofs is switched off on L1: waiting for the rollup's upgrade"
     case "AnotherProversTurn":
       return `only ${activity.holder} may submit in its turn: waiting for the next one`
     case "AnotherProversRun":

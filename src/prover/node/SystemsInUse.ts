@@ -50,7 +50,7 @@ export class SystemsChanged extends Schema.TaggedError<SystemsChanged>()("System
   readonly isPlanned = true
 
   override get message() {
-    if (this.before === this.now) return "the state update on L1 has other parameters or ids than before"
+    if (this.before === this.now) return "the contract StateUpdate has other parameters or ids than before"
     return `L1 took proofs of ${this.before}, and now takes those of ${this.now}`
   }
 }

@@ -108,7 +108,7 @@ const whyStale = ({ decision, epoch, validUntil }: AnyProposal, registry: Regist
     return "the validators have made another decision on a successor"
   }
   if ("stateUpdate" in decision && decision.stateUpdate !== registry.inOffice) {
-    return `the state update ${decision.stateUpdate} is not active`
+    return `the contract StateUpdate ${decision.stateUpdate} is not active`
   }
   return registry.now >= validUntil ? `it expired at ${timeOf(validUntil)}` : undefined
 }

@@ -49,7 +49,7 @@ export const draftSwitchOff = Effect.fnUntraced(
     if (found === zeroAddress) return yield* refuse(`${name} is switched off already`)
     // A successor numbers its proof systems anew.
     if (found !== verifier)
-      return yield* refuse("join.json is not that of the active state update. `lignum deploy` writes it again")
+      return yield* refuse("join.json is not that of the active contract StateUpdate. `lignum deploy` writes it again")
     return { kind: "switch-off", stateUpdate: registry.inOffice, system: id }
   }
 )

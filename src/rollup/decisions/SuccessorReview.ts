@@ -224,7 +224,7 @@ const describeUpgrade = Effect.fnUntraced(function*(
     return Promise.all(verifiers.map((verifier, i) => describeVerifier(subject, build, toAddress(verifier), i + 1)))
   })
   return [
-    `UPGRADE: ${subject.contract} replaces the state update ${subject.registry.inOffice}.`,
+    `UPGRADE: ${subject.contract} replaces the contract StateUpdate ${subject.registry.inOffice}.`,
     `It was created from lignum's own code, of ${version}. The money stays in the vault.`,
     ...resumeAt === undefined
       ? ["It continues from the last settled block, and skips no proof.", yield* describeInheritance(subject, build)]
@@ -274,12 +274,12 @@ export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): 
   const bytecode = upgradeCodeIn(build, data)
   if (bytecode !== undefined) return yield* describeUpgrade(subject, build, bytecode, data)
   if (subject.built.length > 0)
-    return yield* refuse(`${contract} is not known to be lignum's state update, so --keys cannot be compared`)
+    return yield* refuse(`${contract} is not known to be lignum's contract StateUpdate, so --keys cannot be compared`)
   if ((yield* onL1Step(step, () => isWindDown(client, contract))) && data.startsWith(yield* windDownCode)) {
     return yield* describeWindDown(subject, yield* windDownCode, data)
   }
   return [
-    `UNKNOWN CODE: ${contract} replaces the state update ${subject.registry.inOffice}.`,
+    `UNKNOWN CODE: ${contract} replaces the contract StateUpdate ${subject.registry.inOffice}.`,
     data === "0x"
       ? "The transaction that created it is not in the blocks that the proposal names."
       : "It was not created from the code of this version of lignum.",

@@ -158,7 +158,7 @@ export const checkDeployed = Effect.fnUntraced(function*(
   yield* expectChain(stated.options)
   // The general check explains contracts that are missing.
   const office = yield* attempt(
-    "reading the active state update",
+    "reading the active contract StateUpdate",
     async () => await client.getCode({ address: deployed.registry }) === undefined ? deployed.stateUpdate : (await readLine(client, deployed)).served[0]
   )
   const rollup = yield* checkMarket(stated, deployed, office)
@@ -285,7 +285,7 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
     const joinFile = joinFileOf(rollup, deployment)
     yield* writeJoinFile(files.join, joinFile)
     yield* fs.remove(files.started, { force: true })
-    const { isWoundDown } = yield* readL1("reading the active state update", (client) => readLine(client, deployment))
+    const { isWoundDown } = yield* readL1("reading the active contract StateUpdate", (client) => readLine(client, deployment))
     if (isWoundDown) return yield* Effect.as(Effect.logWarning(`nothing is paid in: ${woundDown}`), joinFile)
     const paid = yield* fillReserve({ ...rollup.options, deployment }, reserveOf(rollup.file))
     if (paid > 0n) yield* Effect.logInfo(`the protocol reserve got ${ether(paid)}`)

@@ -186,6 +186,6 @@ describe("lignum check deployment", () => {
       const { proofSystems: { hidden: _, ...shown }, ...join } = JSON.parse(readFileSync(at("join.json"), "utf8"))
       writeFileSync(at("join.json"), JSON.stringify({ ...join, proofSystems: shown }))
       configure({})
-      assert.match(yield* check, /✗ their creation: the state update was created with the verifier 0x/)
+      assert.match(yield* check, /✗ their creation: the contract StateUpdate was created with the verifier 0x/)
     }))
 })

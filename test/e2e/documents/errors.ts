@@ -11,6 +11,7 @@ const reworded = (notice: string): string =>
     .replaceAll(/\n\s*\/\/\/ /g, " ")
     .replace(/ @param.*/, "")
     .replace("the state update in office", "the active state update")
+    .replace("state update", "`StateUpdate`")
     .replace("in office", "active")
     .replace(/take(s?) office/, "become$1 active")
 

@@ -50,7 +50,7 @@ export const deploymentRules = {
   genesis: "The registry began with the hash and the state root of the rollup's first block.",
   validators: "`rollup.json` has the active validators or the first ones, in the same order.",
   governor: "`rollup.json` has the active `governor`, or none if the validators decide.",
-  verifiers: "The state update accepts the verifiers in the file unless they are switched off, and they have the provers' verifying keys.",
+  verifiers: "The contract `StateUpdate` accepts the verifiers in the file unless they are switched off, and they have the provers' verifying keys.",
   parameters: "The contracts have the parameters in `join.json` and `rollup.json`.",
   funds: "The protocol reserve has at least one `fallbackBounty`, and the vault owes nothing to provers. " +
     "A settlement fund can pay for a full update."
@@ -193,11 +193,11 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
       client.readContract({ address: deployment.feeSignal, abi: feeSignalAbi, functionName: "provers" })
     ])
     return differences([
-      ["the registry's state update", (await everInOffice(inOffice)) ? deployment.stateUpdate : inOffice, deployment.stateUpdate],
+      ["the registry's StateUpdate", (await everInOffice(inOffice)) ? deployment.stateUpdate : inOffice, deployment.stateUpdate],
       ["the registry's prover registry", found[0], deployment.provers],
-      ["the state update's registry", found[1], deployment.registry],
-      ["the state update's vault", found[2], deployment.vault],
-      ["the state update's prover registry", found[3], deployment.provers],
+      ["StateUpdate's registry", found[1], deployment.registry],
+      ["StateUpdate's vault", found[2], deployment.vault],
+      ["StateUpdate's prover registry", found[3], deployment.provers],
       ["the vault's registry", found[4], deployment.registry],
       ["the fee signal's vault", found[5], deployment.vault],
       ["the fee signal's prover registry", found[6], deployment.provers]
@@ -233,10 +233,10 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
       const { office = deployment.stateUpdate } = expected
       const accepted = await verifierIn(client, office, id)
       const isSwitchedOff = accepted === zeroAddress && verifier !== zeroAddress && expected.office !== undefined
-      if (accepted === zeroAddress && !isSwitchedOff) return `the state update has no verifier for ${system}, or it is switched off`
+      if (accepted === zeroAddress && !isSwitchedOff) return `the contract StateUpdate has no verifier for ${system}, or it is switched off`
       if (accepted !== verifier && !isSwitchedOff) {
         const cure = office === deployment.stateUpdate ? "" : ". After an upgrade, `lignum deploy` writes the new join.json"
-        return `the state update's verifier for ${system} is ${accepted} instead of ${verifier}${cure}`
+        return `StateUpdate's verifier for ${system} is ${accepted} instead of ${verifier}${cure}`
       }
       if ((await codeOf(verifier)) === "0x") return `L1 has no contract at the address of the verifier for ${system} (${verifier})`
       // Every verifier has this function.
@@ -308,7 +308,7 @@ export const woundDown = "a decision has wound the rollup down, so L1 takes no p
 
 /** What the state update in office lacks, because it is of an earlier version or ends the rollup. Undefined if it lacks nothing. */
 export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.Effect<string | undefined, DeploymentFailed> =>
-  attempt("checking the state update's revision", async () => {
+  attempt("checking StateUpdate's revision", async () => {
     const address = await activeStateUpdate(client, { registry })
     if (await isWindDown(client, address)) return woundDown
     const revision = earlierRevisionOf("StateUpdate", (await client.getCode({ address })) ?? "0x")

@@ -6,15 +6,15 @@ import type { ContractName } from "./ContractBuild.ts"
 
 /** What a state update of each revision lacks, and what to do. */
 export const revisionLacks = {
-  1: "the state update is of lignum's first revision. Nodes work with it, but it lacks two fixes: " +
+  1: "the contract StateUpdate is of lignum's first revision. Nodes work with it, but it lacks two fixes: " +
     "a broken verifier alone can make a bridge open an invented block (ST-9), and an update that overlaps " +
-    "proven blocks pays their merges again (RW-3). A successor has both fixes: see docs/rollup/deployment.md",
-  2: "the state update is of lignum's second revision. Nodes work with it, but a lost race costs gas even " +
+    "proven blocks pays their merges again (RW-3). A successor has both fixes: see docs/start/upgrading.md",
+  2: "the contract StateUpdate is of lignum's second revision. Nodes work with it, but a lost race costs gas even " +
     "through a relay (ST-1), a broken verifier can close a header to bridges (ST-9), and the refund cannot " +
-    "follow L1's gas (RW-11). A successor has these fixes: see docs/rollup/deployment.md",
-  3: "the state update is of lignum's third revision. Nodes work with it, and it needs no upgrade. Propose the next " +
+    "follow L1's gas (RW-11). A successor has these fixes: see docs/start/upgrading.md",
+  3: "the contract StateUpdate is of lignum's third revision. Nodes work with it, and it needs no upgrade. Propose the next " +
     "one with this version, whose successor keeps settled blocks open to bridges (ST-10)",
-  4: "the state update is of lignum's fourth revision. Nodes work with it, and it needs no upgrade. With the next " +
+  4: "the contract StateUpdate is of lignum's fourth revision. Nodes work with it, and it needs no upgrade. With the next " +
     "one, the governor can revert useless checkpoints early (CP-7)"
 } as const
 

@@ -189,7 +189,7 @@ export const predecessorsOf = async (
   for (let at = stateUpdate; at !== contracts.stateUpdate;) {
     at = await readOne(client, block, registryGetters(contracts).predecessorOf(at))
     if (at === zeroAddress || found.includes(at)) break
-    if (found.push(at) > mostPredecessors) throw new Error(`it names more than ${mostPredecessors} state updates`)
+    if (found.push(at) > mostPredecessors) throw new Error(`it names more than ${mostPredecessors} StateUpdate contracts`)
   }
   return found
 }
