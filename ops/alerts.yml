@@ -24,7 +24,7 @@ groups:
           severity: warning
         annotations:
           summary: "The prover leads runs, but has not named the node's key as its sender. Its runs wait, and go to others."
-          description: "From the registered account, call `nameSender` on the state update contract, with the key's address."
+          description: "From the registered account, call `nameSender` on the contract `StateUpdate`, with the key's address."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarningsElsewhere
         expr: "lignum_condition{code=\"EarningsElsewhere\"} == 1"

@@ -42,7 +42,7 @@ const flags = {
   ),
   untilUpdates: Flag.Int("until-updates").pipe(
     Flag.withSchema(Schema.Int.check(Schema.isGreaterThan(0))),
-    Flag.withDescription("Stop after this many updates (L1 transactions that settle blocks) since the folder's first start"),
+    Flag.withDescription("Stop after this many updates on L1 since the folder's first start"),
     Flag.optional
   ),
   json: Shared.json("Print only a JSON report, as the last line on exit"),
