@@ -58,6 +58,14 @@ test("asks for what only ethrex reads, and removes accounts in geth's order", fu
   assert.deepStrictEqual((yield* expectAccepted(geth)).map((parts) => parts > 0), [false, true, true, false, false])
 })
 
+test("leaves out a header beyond a gap, which the programs of older key folders refuse", function*() {
+  const geth = yield* startChain({})
+  for (let i = 0; i < 3; i++) yield* Effect.promise(() => geth.makeBlock([{ data: "0x00" }]))
+  const first = yield* Effect.promise(() => geth.client.request({ method: "debug_getRawHeader", params: ["0x0"] }))
+  const url = yield* changingWitnesses(geth, ({ headers }) => headers.push(first))
+  assert.deepStrictEqual(yield* expectAccepted(geth, url, 3), [0])
+})
+
 test("refuses withdrawals, unless the rules allow them", function*() {
   const geth = yield* startChain({})
   const { genesis } = geth

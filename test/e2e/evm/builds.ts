@@ -18,14 +18,10 @@ export const buildGo = (name, source) => {
 
 export const buildGeth = () => buildGo("geth", "github.com/ethereum/go-ethereum/cmd/geth")
 
-/** As in SP1, arithmetic wraps around. More optimisation would cost more time than it saves. */
-const profile = ["opt-level=1", "debug=false", "debug-assertions=false", "overflow-checks=false", "incremental=false"]
-
-/** Builds the example of a dry run's crate in `examples/sp1`, which takes minutes the first time. */
+/** Builds the example of a dry run's crate in `examples/sp1`. That takes minutes, unless `build.sh` has built the dry run. */
 export const buildJudge = (crate = "evm-dry-run", example = "judge") => {
-  const target = process.env.CARGO_TARGET_DIR ?? join(buildFolder, "sp1/judge")
-  const settings = profile.flatMap((setting) => ["--config", `profile.dev.${setting}`])
-  const words = ["build", "--locked", "--quiet", "--package", crate, "--example", example, ...settings]
+  const target = process.env.CARGO_TARGET_DIR ?? join(buildFolder, "sp1/native")
+  const words = ["build", "--locked", "--quiet", "--release", "--package", crate, "--example", example]
   execFileSync("cargo", [...words, "--target-dir", target], { cwd: join(packageRoot, "examples/sp1"), stdio })
-  return join(target, "debug/examples", example)
+  return join(target, "release/examples", example)
 }

@@ -1,12 +1,10 @@
 // @module-tag realtime
 /** Runs the native tests of the SP1 example's statement, with vectors from lignum's own hashes. It does not build SP1. */
-import { spawnSync } from "node:child_process"
-import { join } from "node:path"
 import { pad, toHex } from "viem"
 import { expect, it } from "vitest"
-import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
 import { digestWork, unmerged } from "../../../src/proofs/WorkTree.ts"
 import opStack from "../op-stack/recorded.json" with { type: "json" }
+import { cargoTest } from "./cargoTest.ts"
 import { counterChain, hashOf } from "./headers.ts"
 import { hasRust } from "../../support/rust.ts"
 
@@ -31,11 +29,5 @@ const vectors = () => {
 }
 
 it.skipIf(!hasRust)("the statement in Rust agrees with the TypeScript, and refuses what breaks a rule", { timeout: 600_000 }, () => {
-  const { status, stderr, stdout } = spawnSync("cargo", ["test", "--locked", "--package", "statement", "--test", "modes"], {
-    cwd: join(packageRoot, "examples/sp1"),
-    env: { ...process.env, CARGO_TARGET_DIR: join(buildFolder, "sp1/native"), LIGNUM_TEST_VECTORS: JSON.stringify(vectors()) },
-    encoding: "utf8"
-  })
-  expect(status, stdout + stderr).toBe(0)
-  expect(stdout).toMatch(/[1-9]\d* passed; 0 failed/)
+  expect(cargoTest("statement", "modes", { LIGNUM_TEST_VECTORS: JSON.stringify(vectors()) })).toBeGreaterThan(0)
 })

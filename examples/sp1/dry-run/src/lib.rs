@@ -6,17 +6,12 @@
 //!
 //! Nothing here decides whether a block is valid. The program does that afterwards, in SP1.
 
-mod reader;
-
-use ethrex_common::H256;
-use ethrex_common::types::block_execution_witness::{
-    GuestProgramStateError, RpcExecutionWitness, decode_witness_headers,
-};
-use ethrex_common::types::{Block, ChainConfig};
+use ethrex_common::types::{Block, BlockHeader, ChainConfig};
+use ethrex_rlp::decode::RLPDecode;
 use evm::block;
-use reader::{Gaps, Kind, Reader, missing_node};
+use evm::state::{State, Witness};
 use statement::{Frames, Hash, Result, frames, keccak256};
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 
 pub struct Completion {
     /// The witness, in which each block has the further parts that it reads.
@@ -34,69 +29,50 @@ pub fn complete(rules: &[u8], witness: &[u8], parts: &[&[u8]]) -> Result<Complet
     for frame in Frames(witness).rest()? {
         let (block, mut witness) = block::decode(frame)?;
         missing.extend(fill(&config, &block, &mut witness, &parts));
-        let lists = [witness.state, witness.codes, witness.headers].map(frames);
+        let [nodes, codes, headers] = witness;
+        let lists = [nodes, codes, ancestors(&block, &headers)].map(frames);
         blocks.push([frames([Frames(frame).bytes()?]), frames(lists)].concat());
     }
     Ok(Completion { witness: frames(blocks), missing })
 }
 
+/// Leaves out the headers beyond a gap, for which the programs of older key folders refuse a block.
+fn ancestors<'a>(block: &Block, headers: &[&'a [u8]]) -> Vec<&'a [u8]> {
+    let by_hash: HashMap<Hash, &[u8]> = headers.iter().map(|it| (keccak256(it), *it)).collect();
+    let parent_of = |header: &BlockHeader| by_hash.get(&header.parent_hash.0).copied();
+    let next = |rlp: &&[u8]| parent_of(&BlockHeader::decode(rlp).ok()?);
+    std::iter::successors(parent_of(&block.header), next).collect()
+}
+
 /// Adds parts for as long as the block asks for known ones. Returns the hashes of the others.
-fn fill(
+fn fill<'a>(
     config: &ChainConfig,
     block: &Block,
-    witness: &mut RpcExecutionWitness,
-    parts: &HashMap<Hash, &[u8]>,
+    witness: &mut Witness<'a>,
+    parts: &HashMap<Hash, &'a [u8]>,
 ) -> Vec<Hash> {
-    let mut added = HashSet::new();
     loop {
-        let (known, unknown): (Vec<_>, Vec<_>) = gaps(config, block, witness)
-            .into_iter()
-            .filter(|gap| !added.contains(gap))
-            .partition(|(_, hash)| parts.contains_key(&hash.0));
-        if known.is_empty() {
-            return unknown.into_iter().map(|(_, hash)| hash.0).collect();
+        let gaps = gaps(config, block, witness);
+        if !gaps.iter().flatten().any(|hash| parts.contains_key(hash)) {
+            return gaps.into_iter().flatten().collect();
         }
-        for (kind, hash) in known {
-            let list = match kind {
-                Kind::Node => &mut witness.state,
-                Kind::Code => &mut witness.codes,
-                Kind::Header => &mut witness.headers,
-            };
-            list.push(parts[&hash.0].to_vec().into());
-            added.insert((kind, hash));
+        for (list, hashes) in witness.iter_mut().zip(gaps) {
+            list.extend(hashes.iter().filter_map(|hash| parts.get(hash)));
         }
     }
 }
 
-/// Executes the block once.
-fn gaps(config: &ChainConfig, block: &Block, witness: &RpcExecutionWitness) -> Gaps {
-    let Ok(headers) = decode_witness_headers(&witness.headers) else { return Gaps::new() };
-    let find = |hash: H256| headers.iter().find(|header| header.hash() == hash);
+/// Executes the block once, and returns what each list of the witness lacks.
+///
+/// What the chain's client did not read cannot change the block's course. So one execution finds
+/// the next missing node of every path, and the depth of the trie bounds the executions.
+fn gaps(config: &ChainConfig, block: &Block, witness: &Witness) -> [BTreeSet<Hash>; 3] {
     let parent_hash = block.header.parent_hash;
-    let chain: Vec<_> =
-        std::iter::successors(find(parent_hash), |it| find(it.parent_hash)).collect();
-    let next_header = chain.last().map_or(parent_hash, |oldest| oldest.parent_hash);
-    let Some(parent) = chain.first() else {
+    let Some((state, parent)) = State::after(config, parent_hash, witness) else {
         // With other headers and not its parent's, the block is of another chain.
-        return Gaps::from_iter(headers.is_empty().then_some((Kind::Header, parent_hash)));
+        let [.., headers] = witness;
+        return [None, None, headers.is_empty().then_some(parent_hash.0)].map(BTreeSet::from_iter);
     };
-
-    let mut gaps = Gaps::new();
-    let opened =
-        block::open(config, witness.clone(), &block.header, parent_hash.0, parent.state_root.0);
-    let outcome = opened.and_then(|state| {
-        let reader = Reader::new(state.clone(), next_header);
-        let outcome = block::check(config, block, reader.clone(), state);
-        gaps = reader.gaps();
-        outcome
-    });
-    // The EVM reads neither the trie's root, nor the sibling that a removal needs.
-    match outcome.as_ref().err().and_then(|error| error.downcast_ref()) {
-        Some(GuestProgramStateError::Trie(error)) => gaps.extend(missing_node(error)),
-        Some(GuestProgramStateError::NoncontiguousBlockHeaders) => {
-            gaps.insert((Kind::Header, next_header));
-        }
-        _ => {}
-    }
-    gaps
+    _ = block::check(config, block, &parent, &state);
+    state.missing()
 }

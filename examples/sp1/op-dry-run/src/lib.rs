@@ -3,17 +3,17 @@
 //! op-geth leaves out the proof that an account is absent, and any user can read such an account.
 //! Nothing here decides whether a block is valid. The program does that afterwards, in SP1.
 
-use op_evm::{Witness, follow, parts::Parts};
+use op_evm::{Witness, follow, hash_parts};
 use statement::{Hash, Result, frames};
 
 /// Returns the witness with the parts that the program uses, and the hashes of those that it lacks.
 /// Fails if the witness cannot be decoded.
 pub fn complete(rules: &[u8], bytes: &[u8], fetched: &[&[u8]]) -> Result<(Vec<u8>, Vec<Hash>)> {
     let witness = Witness::read(bytes)?;
-    let parts = Parts::new(&[&witness.parts, fetched].concat());
+    let parts = hash_parts(&[&witness.parts, fetched].concat());
     _ = follow(rules, &witness, &parts);
     // op-geth also sends the states between the batch's blocks, which SP1 would hash in vain.
     let before_parts = &bytes[..bytes.len() - frames(&witness.parts).len()];
     let completed = [before_parts, &frames(parts.used())].concat();
-    Ok((completed, parts.missing().into_iter().map(|hash| hash.0).collect()))
+    Ok((completed, parts.missing().into_iter().collect()))
 }

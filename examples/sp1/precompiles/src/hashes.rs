@@ -3,22 +3,35 @@
 use ethereum_types::U256;
 use sp1_zkvm::syscalls::{syscall_keccak_permute, syscall_sha256_compress, syscall_sha256_extend};
 
+/// SP1 loads a word in one cycle if it is aligned, and otherwise in 22.
+#[repr(C, align(8))]
+struct Aligned([u8; 136]);
+
 pub fn keccak256(message: &[u8]) -> [u8; 32] {
     let mut state = [0u64; 25];
-    let mut absorb = |block: &[u8; 136]| {
-        for (lane, bytes) in state.iter_mut().zip(block.as_chunks().0) {
-            *lane ^= u64::from_le_bytes(*bytes);
+    let (blocks, rest) = message.as_chunks::<136>();
+    for block in blocks {
+        match block.as_ptr().cast::<Aligned>() {
+            // SAFETY: both types are 136 plain bytes, and the pointer is aligned.
+            pointer if pointer.is_aligned() => absorb(&mut state, unsafe { &*pointer }),
+            _ => absorb(&mut state, &Aligned(*block)),
         }
-        syscall_keccak_permute(&mut state);
-    };
-    let (blocks, rest) = message.as_chunks();
-    blocks.iter().for_each(&mut absorb);
-    let mut last = [0; 136];
-    last[..rest.len()].copy_from_slice(rest);
-    last[rest.len()] = 1;
-    last[135] |= 0x80;
-    absorb(&last);
+    }
+    let mut last = Aligned([0; 136]);
+    last.0[..rest.len()].copy_from_slice(rest);
+    last.0[rest.len()] = 1;
+    last.0[135] |= 0x80;
+    absorb(&mut state, &last);
     U256([state[0], state[1], state[2], state[3]]).to_little_endian()
+}
+
+/// If this were inlined, the compiler could skip the aligned copy, and load single bytes.
+#[inline(never)]
+fn absorb(state: &mut [u64; 25], block: &Aligned) {
+    for (lane, bytes) in state.iter_mut().zip(block.0.as_chunks().0) {
+        *lane ^= u64::from_le_bytes(*bytes);
+    }
+    syscall_keccak_permute(state);
 }
 
 const SHA256_START: [u64; 8] = [

@@ -3,7 +3,8 @@
 
 pub mod block;
 mod bls12_381;
-mod crypto;
+pub mod crypto;
+pub mod state;
 
 use ethrex_common::constants::EMPTY_WITHDRAWALS_HASH;
 use ethrex_common::types::ChainConfig;

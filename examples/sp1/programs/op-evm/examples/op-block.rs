@@ -4,7 +4,7 @@
 
 use alloy_consensus::Header;
 use op_evm::block::{Attributes, Chain, build};
-use op_evm::{parts::Parts, state::State};
+use op_evm::{hash_parts, state::State};
 use statement::{Block, Frames, Outcome, Result, Vm, ensure};
 
 /// The rules have frames with the chain's id and the fork's name. A recording has only the block's
@@ -25,7 +25,7 @@ fn range(batch: &Block, _: &mut dyn Vm) -> Result<Outcome> {
         extra_data: witness.bytes()?.to_vec(),
         transactions: witness.list()?.into_iter().map(Vec::from).collect(),
     };
-    let parts = Parts::new(&witness.rest()?);
+    let parts = hash_parts(&witness.rest()?);
     let built = build(&Chain { id, fork }, &parent, attributes, &mut State::after(&parent, &parts));
     let header = parts.unless_incomplete(built)?;
     ensure!(header.gas_used == gas, "the block has {} gas", header.gas_used);

@@ -8,19 +8,17 @@ pub mod block;
 pub mod crypto;
 mod epoch;
 mod l1;
-pub mod parts;
 mod settings;
 pub mod state;
-mod trie;
 
 use alloy_consensus::{Header, proofs::ordered_trie_root_with_encoder};
 use alloy_op_hardforks::OpHardfork;
-use alloy_primitives::{Address, B256};
+use alloy_primitives::{Address, B256, keccak256};
 use block::Chain;
 use epoch::Epoch;
-use parts::Parts;
 use state::State;
 use statement::{Block, Frames, Outcome, Result, ensure};
+use witness::Parts;
 
 /// The first block of a fork has upgrade transactions, so each fork needs a program of its own.
 const FORK: OpHardfork = OpHardfork::Jovian;
@@ -75,8 +73,12 @@ pub fn range(batch: &Block) -> Result<Outcome> {
     let parent = (witness.parent.hash_slow(), witness.parent.state_root);
     let known = (batch.parent.transactions_root.into(), batch.parent.state_root.into());
     ensure!(parent == known, "the batch has another parent");
-    let parts = Parts::new(&witness.parts);
+    let parts = hash_parts(&witness.parts);
     parts.unless_incomplete(follow(batch.rules, &witness, &parts))
+}
+
+pub fn hash_parts(parts: &[&[u8]]) -> Parts {
+    Parts::new(parts, |part| keccak256(part).0)
 }
 
 /// Builds all blocks. The result is void if `parts` has lacked one.

@@ -1,19 +1,20 @@
 //! For tests: does to a batch what `lignum-sp1` does, but runs the program natively and not in SP1.
 //! It answers each line of JSON with one, which has `missing`, `invalid` or the last block's `hash`.
 
-#[path = "../../prover/src/genesis.rs"]
+#[path = "../../../prover/src/genesis.rs"]
 mod genesis;
 #[allow(dead_code)]
-#[path = "../../prover/src/evm.rs"]
+#[path = "../../../prover/src/evm.rs"]
 mod json;
 #[allow(dead_code)]
-#[path = "../../prover/src/messages.rs"]
+#[path = "../../../prover/src/messages.rs"]
 mod messages;
+mod older;
 
 use anyhow::{Error, Result};
 use messages::{Hex, unhex};
 use serde_json::{Value, json};
-use statement::{Block, Header, Vm};
+use statement::{Block, Frames, Header, Vm};
 
 #[derive(serde::Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -63,6 +64,12 @@ fn judge(request: Request) -> Result<Value> {
     };
     let block = Block { rules: &rules, parent: &parent, witness: &completion.witness };
     let outcome = evm::range(&block, &mut NoInnerProofs).map_err(Error::msg)?;
+    for frame in Frames(block.witness).rest().map_err(Error::msg)? {
+        // This is no refusal, or it would hide that the program has accepted an invalid block.
+        if let Err(error) = older::execute(&rules, frame) {
+            return Ok(json!({ "olderProgramFails": error.to_string() }));
+        }
+    }
     Ok(json!({ "hash": Hex(outcome.transactions_root) }))
 }
 
