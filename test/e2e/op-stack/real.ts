@@ -30,7 +30,9 @@ const changesFrom = (start) => ({
     settling: { blocksPerUpdate: 2, maxBlocks: 2 },
     parameters: { turnLength: "2 hours", targetLag: "6 hours" }
   },
-  settling: { patience: "2 hours" }
+  // The machine has memory for one proof at a time, so no prover repeats the other's work.
+  settling: { patience: "2 hours", headStart: "2 hours", redundancy: false },
+  work: { grace: "20 seconds" }
 })
 
 /** Returns the withdrawal's receipt. */
@@ -75,26 +77,28 @@ export const realRun = Effect.fnUntraced(function*({ isRehearsal }) {
   const chain = yield* startDrivenChain({}, copy.urls)
   const receipt = yield* makeBlocks(chain)
   const { l1, files, urls: [execution, opNode] } = chain
-  const { gas, timestamp, ...start } = yield* (yield* sourceAt(chain.urls)).block(1)
+  const { gas, timestamp, ...start } = yield* Effect.scoped(Effect.flatMap(sourceAt(chain.urls), (source) => source.block(1)))
   yield* l1.rpc("evm_mine", Math.floor(Date.now() / 1_000))
   yield* l1.rpc("evm_setIntervalMining", isRehearsal ? 2 : 12)
 
   const verifier = isRehearsal ? { code: "0x" } : yield* deployVerifier(chain)
   const changes = { ...changesFrom({ ...start, gas: String(gas), timestamp: String(timestamp) }), verifier: verifier.flags }
-  const { lastUpdate, readBatches } = yield* startLignum(copy, [{ execution, files, opNode }], changes)
+  const { lastUpdate, readBatches, stops } = yield* startLignum(copy, [{ execution, files, opNode }], changes)
   yield* installGame(copy, chain)
 
   const showLogs = followLogs()
   const update = yield* until("L1 has settled both batches", () => (showLogs(), lastUpdate()), { within: "12 hours" })
   const { input } = yield* wait(l1.getTransaction({ hash: update.transactionHash }))
   const [sent] = decodeFunctionData({ abi: stateUpdateAbi, data: input }).args
-  assert.equal(new Set(sent.leaves.map(({ prover }) => prover)).size, 2, "each prover has proven a batch")
-  assert.equal(sent.mergers.length, 1)
   const headers = (yield* readBatches(0)).slice(0, 3).map(({ header }) => header)
   recordUpdate(join(built, "update.json"), { headers, sent, keys: copy.at("keys"), sp1Verifier: verifier.code })
-  say(`L1 has verified both batches. ${join(built, "update.json")} has that update`)
+  const { gasUsed } = yield* wait(l1.getTransactionReceipt({ hash: update.transactionHash }))
+  say(`L1 has verified both batches for ${gasUsed} gas. ${join(built, "update.json")} has that update`)
+  yield* Effect.all(stops.values())
 
   const user = userOf(copy, chain)
   yield* awaitGame(copy, user, receipt)
   yield* payOut(user, opNode, receipt)
+  assert.equal(new Set(sent.leaves.map(({ prover }) => prover)).size, 2, "each prover has proven a batch")
+  assert.equal(sent.mergers.length, 1)
 })

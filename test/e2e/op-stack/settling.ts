@@ -40,7 +40,7 @@ export const userOf = ({ urls }, { l1Chain, l2Chain }) => ({
 
 /**
  * Starts two provers, and a validator for each node. A checkpoint needs all validators, so they must agree on every inbox.
- * `changes` has fields of `rollup.json`, the provers' `settling`, and perhaps the flags of a real verifier.
+ * `changes` has fields of `rollup.json`, the provers' `settling` and `work`, and perhaps the flags of a real verifier.
  */
 export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, run, start, urls }, nodes, changes) {
   const { genesis, l1, rollup } = nodes[0].files
@@ -68,6 +68,7 @@ export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, r
       data: name,
       l1: { url: urls[0], keyFile: `${name}.key` },
       proving: { keys: "keys" },
+      work: changes.work,
       gossip: { listen: [address], startedWithin: "2 minutes" },
       settling: { profitableOnly: false, dailyBudget: "100 ETH", ...changes.settling }
     })
