@@ -1,5 +1,5 @@
 /**
- * Deploys the proposer and its game for lignum's present state update, and prints the calls that connect the portal.
+ * Deploys the proposer and its game for lignum's present `StateUpdate`, and prints the calls that connect the portal.
  */
 import { Console, Effect } from "effect"
 import { checkpointRegistryAbi } from "lignum/abi"
@@ -24,7 +24,7 @@ runMain(Effect.gen(function*() {
     if (status !== "success" || !address) throw new Error(`L1 has reverted ${hash}`)
     return { proposer: address, game: await l1.readContract({ address, abi: proposerAbi, functionName: "game" }) }
   })
-  yield* Console.log(`The proposer ${proposer} trusts the state update ${stateUpdate}.`)
+  yield* Console.log(`The proposer ${proposer} trusts the contract StateUpdate ${stateUpdate}.`)
   yield* Console.log(`1. The owner of the factory ${factory} calls setImplementation(${gameType}, ${game}).`)
   yield* Console.log(`2. Unless that type is respected already, the guardian calls setRespectedGameType(${gameType}).`)
 }))

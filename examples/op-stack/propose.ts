@@ -58,7 +58,7 @@ const proposeNewest = Effect.fnUntraced(function*(setup: Setup): Effect.fn.Retur
     return l1.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" })
   })
   if (present !== trusted) {
-    yield* Effect.logWarning(`the game sees no batches of the state update ${present}. Check it, and run deploy.ts`)
+    yield* Effect.logWarning(`the game sees no batches of the contract StateUpdate ${present}. Check it, and run deploy.ts`)
   }
 
   const batch = yield* attempt("find the newest settled batch", () => findOpenBatch(setup, trusted))

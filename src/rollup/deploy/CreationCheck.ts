@@ -60,10 +60,10 @@ export const creationOf = (
     const verifiers = isFirst ? decodeAbiParameters(stateUpdateArguments, given.get("StateUpdate")!)[4] : await verifiersIn(client, office)
     const listed = new Set(Object.values(deployment.proofSystems).map(({ verifier }) => verifier))
     const hidden = verifiers.filter((verifier) => !listed.has(toAddress(verifier)))
-    if (hidden.length > 0)
-      return `the contract StateUpdate was created with the verifier ${
-        hidden.join(", ")
-      }, which the file does not have. Its maker may be able to prove false blocks`
+    if (hidden.length > 0) {
+      return `the contract StateUpdate was created with the verifier ${hidden.join(", ")}, ` +
+        "which the file does not have. Its maker may be able to prove false blocks"
+    }
     const [, keys] = decodeAbiParameters(registryArguments, given.get("CheckpointRegistry")!)
     const [epoch] = await client.readContract({ address: deployment.registry, abi: checkpointRegistryAbi, functionName: "validatorSet" })
     return validators === undefined || epoch > 0n || keys === validators ? undefined : "the registry was created with other validators"
