@@ -40,10 +40,11 @@ export const chainConditions = {
   }),
   CertificateInvalid: kind({
     severity: "blocking",
-    meaning: "The registry took checkpoints whose certificates fail this node's check.",
+    meaning: "The rollup's contract on L1 has accepted checkpoints, but this node finds their signatures invalid.",
     facts: { checkpoints: Schema.Array(BlockNumber) },
     message: ({ checkpoints }) => `L1 registered checkpoints whose certificates do not hold: ${checkpoints.join(", ")}`,
-    cure: (_, { self }) => `Stop the ${self}, and ask the rollup's team: the registry or this ${self} is wrong about who validates.`
+    cure: (_, { self }) =>
+      `Stop the ${self}, and ask the rollup's team: the contract on L1 or this ${self} is wrong about who validates.`
   }),
   ClockOff: kind({
     severity: "warning",

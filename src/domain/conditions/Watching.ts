@@ -44,7 +44,8 @@ export const watchingConditions = {
   TurnsNear: kind({
     severity: "warning",
     meaning:
-      "No prover has settled the waiting blocks for 2.5 hours, or half of the rollup's `idleFallback`. After 5 hours, L1 offers a bounty to one prover after another. The alarm stays on during those turns.",
+      "No prover has settled the waiting blocks for 2.5 hours by default. After twice that time, the rollup's " +
+      "`idleFallback`, L1 offers a bounty to one prover after another. The alarm stays on during those turns.",
     facts: { idle: Schema.Finite, left: Schema.Finite },
     message: ({ idle, left }, { many }) => {
       const turns = left > 0 ? `begin ${when(left)}` : "have begun"
@@ -54,7 +55,8 @@ export const watchingConditions = {
   }),
   EarlyRevert: kind({
     severity: "warning",
-    meaning: "The governor has announced the revert of all unsettled checkpoints, without waiting for `proofDeadline`.",
+    meaning: "The governor has announced the revert of all unsettled checkpoints, without waiting for " +
+      "`proofDeadline`, the time that provers usually have to settle them.",
     facts: { tip: Schema.Int, left: Schema.Finite },
     message: ({ left, tip }, { one }) =>
       `the governor has announced a revert: \`lignum post\` reverts the checkpoints after ${one} ${tip} ${when(left)}, ` +
@@ -90,7 +92,8 @@ export const watchingConditions = {
   }),
   CheckpointsStalled: kind({
     severity: "warning",
-    meaning: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`.",
+    meaning: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`, " +
+      "the time within which a checkpoint should settle.",
     facts: { age: Schema.Finite },
     message: ({ age }) => `L1 has registered no checkpoint for ${spanText(age)}`,
     cure: () => "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
