@@ -1,10 +1,11 @@
 /** What a block costs to prove if it spends its gas on one precompile. Each input is a sample, and not the worst one. */
 import { Effect } from "effect"
+import assert from "node:assert/strict"
 import { concat, size, toHex } from "viem"
 import { sourceAt, startChain } from "../evm/chain.ts"
 import { startDrivenChain } from "../op-stack/DrivenChain.ts"
 import { opEvmOn } from "../op-stack/inVm.ts"
-import { alloc } from "../op-stack/traffic.ts"
+import { alloc, depositor } from "../op-stack/traffic.ts"
 import { costBars } from "./costs.ts"
 import { executeBlocks } from "./execute.ts"
 import { samples } from "./precompiles.ts"
@@ -44,11 +45,26 @@ const ofEvm = Effect.gen(function*() {
   return yield* measure("evm", { keys, kind: "evm", source: yield* sourceAt(geth.url) })
 })
 
+/** A creation that logs three events as large as a token's `Transfer`. */
+const logging = { gas: 80_000n, data: `0x${"5f5f5f60205fa3".repeat(3)}` }
+
+/** Makes two empty blocks. The L1 origin of the second has 250 further receipts, which no L2 gas pays for. */
+const followBusyL1 = Effect.fnUntraced(function*({ makeBlock, sendToL1 }) {
+  for (let i = 0; i < 250; i++) yield* sendToL1(depositor, logging)
+  const blocks = [yield* makeBlock([]), yield* makeBlock([])]
+  assert.deepEqual(blocks.map(({ origin }) => origin.transactions.length), [1, 251])
+  return blocks.map(({ number }) => Number(number))
+})
+
 const ofOpEvm = Effect.gen(function*() {
   const chain = yield* startDrivenChain(alloc)
   for (const transaction of transactions) yield* chain.makeBlock([transaction])
+  const heights = yield* followBusyL1(chain)
   yield* chain.finalize
-  return yield* measure("op-evm", yield* opEvmOn(chain))
+  const program = yield* opEvmOn(chain)
+  const [quiet, busy] = yield* Effect.forEach(heights, (height) => executeBlocks(program, height, height))
+  const receipts = { id: "op-evm-250-l1-receipts", value: busy.cycles - quiet.cycles, unit: "cycles" }
+  return [...yield* measure("op-evm", program), receipts]
 })
 
 export const precompileBars = Effect.map(Effect.all([Effect.scoped(ofEvm), Effect.scoped(ofOpEvm)]), (bars) => bars.flat())
