@@ -215,8 +215,8 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The registry took checkpoints whose certificates fail this node's check."
-          description: "Stop the node, and ask the rollup's team: the registry or this node is wrong about who validates."
+          summary: "The rollup's contract on L1 has accepted checkpoints, but this node finds their signatures invalid."
+          description: "Stop the node, and ask the rollup's team: the contract on L1 or this node is wrong about who validates."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumClockOff
         expr: "lignum_condition{code=\"ClockOff\"} == 1"
@@ -615,7 +615,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "No prover has settled the waiting blocks for 2.5 hours, or half of the rollup's `idleFallback`. After 5 hours, L1 offers a bounty to one prover after another. The alarm stays on during those turns."
+          summary: "No prover has settled the waiting blocks for 2.5 hours by default. After twice that time, the rollup's `idleFallback`, L1 offers a bounty to one prover after another. The alarm stays on during those turns."
           description: "Check that provers can reach the validators or the sequencer, and that the price covers their cost. Ask them what `lignum status` says."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarlyRevert
@@ -623,7 +623,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The governor has announced the revert of all unsettled checkpoints, without waiting for `proofDeadline`."
+          summary: "The governor has announced the revert of all unsettled checkpoints, without waiting for `proofDeadline`, the time that provers usually have to settle them."
           description: "If that is planned, keep `lignum post` running. If not, ask the governor's owners, and get a prover to settle."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRevertNear
@@ -655,7 +655,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`."
+          summary: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`, the time within which a checkpoint should settle."
           description: "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumFundRunningOut

@@ -43,8 +43,7 @@ export const chainConditions = {
     meaning: "The rollup's contract on L1 has accepted checkpoints, but this node finds their signatures invalid.",
     facts: { checkpoints: Schema.Array(BlockNumber) },
     message: ({ checkpoints }) => `L1 registered checkpoints whose certificates do not hold: ${checkpoints.join(", ")}`,
-    cure: (_, { self }) =>
-      `Stop the ${self}, and ask the rollup's team: the contract on L1 or this ${self} is wrong about who validates.`
+    cure: (_, { self }) => `Stop the ${self}, and ask the rollup's team: the contract on L1 or this ${self} is wrong about who validates.`
   }),
   ClockOff: kind({
     severity: "warning",

@@ -43,8 +43,7 @@ export const watchingConditions = {
   }),
   TurnsNear: kind({
     severity: "warning",
-    meaning:
-      "No prover has settled the waiting blocks for 2.5 hours by default. After twice that time, the rollup's " +
+    meaning: "No prover has settled the waiting blocks for 2.5 hours by default. After twice that time, the rollup's " +
       "`idleFallback`, L1 offers a bounty to one prover after another. The alarm stays on during those turns.",
     facts: { idle: Schema.Finite, left: Schema.Finite },
     message: ({ idle, left }, { many }) => {
