@@ -181,6 +181,8 @@ test("refuses each false input for its own reason", function*() {
   const { genesis: { config }, l1, rollup } = chain.files
   const inConfig = (change) => ({ genesis: { ...chain.files.genesis, config: { ...config, ...change } } })
   const mistakes = [
+    ["--op-node-config names a genesis", { genesis: rollup, rollup: chain.files.genesis }],
+    ["Name op-geth's genesis", { genesis: { config: l1 } }],
     ["schedules the fork karst", { rollup: { ...rollup, karst_time: 2 ** 40 } }],
     ["schedules the fork interop", { rollup: { ...rollup, interop_time: 0 } }],
     ["schedules the fork osaka", inConfig({ osakaTime: 0 })],

@@ -1,6 +1,8 @@
 /** Mistakes that `lignum-sp1 keys` must refuse, because a key folder is final at deployment. */
 import assert from "node:assert/strict"
 import { spawnSync } from "node:child_process"
+import { join } from "node:path"
+import { bin } from "./tools.ts"
 
 const config = { chainId: 1, londonBlock: 0, shanghaiTime: 0, cancunTime: 5 }
 
@@ -12,13 +14,14 @@ const mistakes = [
   [{ londonBlock: "0" }, /`config.londonBlock` is no number/],
   [{}, /checksum is wrong/, "0x5FbDB2315678afecb367f032d93F642f64180aa4"],
   [{}, /zero address/, `0x${"0".repeat(40)}`],
-  [{}, /cannot read absent.elf/]
+  [{}, /cannot read absent.elf/],
+  [{}, /could not read these rules/, undefined, join(bin, "op-evm.elf")]
 ]
 
 export const checkMistakes = (files) => {
-  for (const [changes, reason, address = "0x5FbDB2315678afecb367f032d93F642f64180aa3"] of mistakes) {
+  for (const [changes, reason, address = "0x5FbDB2315678afecb367f032d93F642f64180aa3", program = "absent.elf"] of mistakes) {
     files.write("mistake.json", { config: { ...config, ...changes } })
-    const words = ["keys", "refused", "--program", "absent.elf", "--genesis", "mistake.json", "--sp1-verifier", address]
+    const words = ["keys", "refused", "--program", program, "--genesis", "mistake.json", "--sp1-verifier", address]
     assert.match(spawnSync("lignum-sp1", words, { cwd: files.folder, encoding: "utf8" }).stderr, reason)
   }
 }

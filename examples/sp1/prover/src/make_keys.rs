@@ -59,6 +59,14 @@ pub fn make(options: &Options) -> Result<()> {
     let folder = &options.folder;
     ensure!(!folder.exists(), "{} exists. Name a new folder", folder.display());
     let (mut rules, dry_run) = constants(options)?;
+    if options.genesis.is_some() {
+        ensure!(
+            op_evm::reads_these_rules(&read(&options.program)?) == options.op_node_config.is_some(),
+            "{} could not read these rules, and would refuse every batch. op-evm needs op-geth's \
+             genesis, --op-node-config and --l1-genesis, and evm needs only --genesis",
+            options.program.display()
+        );
+    }
     if options.allow_withdrawals {
         rules = evm::allow_withdrawals(&rules)?;
         eprintln!("Warning: with withdrawals, validators can create any amount of ether.");
@@ -103,7 +111,7 @@ pub fn make(options: &Options) -> Result<()> {
     println!("Wrote {}. The program's key is {}.", folder.display(), Hex(key.0));
     if options.genesis.is_some() {
         let rules = String::from_utf8(read(&folder.join("rules.bin"))?)?;
-        println!("These rules are final at deployment: {rules}");
+        println!("These rules cannot change after the deployment: {rules}");
     }
     if development {
         println!("Its proofs can be forged, so it deploys on development chains only.");

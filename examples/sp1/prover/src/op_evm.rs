@@ -33,6 +33,14 @@ const L1_BLOCK: &str = "4200000000000000000000000000000000000015";
 pub fn rules(genesis: &Value, rollup: &Value, l1: &Value) -> Result<Vec<u8>> {
     let config = &genesis["config"];
     let l1 = l1.get("config").unwrap_or(l1);
+    ensure!(
+        rollup.get("config").is_none(),
+        "--op-node-config names a genesis. Name the file of op-node's --rollup.config"
+    );
+    ensure!(
+        config["optimism"].is_object(),
+        "--genesis has no `config.optimism`. Name op-geth's genesis"
+    );
     check_forks(rollup, "_time").context("in --op-node-config")?;
     check_forks(config, "Time").and_then(|()| check_accounts(genesis)).context("in --genesis")?;
 
@@ -55,6 +63,12 @@ pub fn rules(genesis: &Value, rollup: &Value, l1: &Value) -> Result<Vec<u8>> {
         "defaultFeeMarket": [of_market("eip1559DenominatorCanyon")?, of_market("eip1559Elasticity")?],
         "blobFractions": blob_fractions(l1).context("in --l1-genesis")?,
     }))?)
+}
+
+/// An ELF file does not name its program. But one that reads these rules has their fields' names.
+pub fn reads_these_rules(elf: &[u8]) -> bool {
+    let field = b"defaultFeeMarket";
+    elf.windows(field.len()).any(|bytes| bytes == field)
 }
 
 /// A fork's field is its name with `suffix`.
