@@ -13,7 +13,7 @@ const modes = {
   "--rehearse": [realRun({ isRehearsal: true }), `The run then takes about 5 minutes. ${standIns}`],
   "--prove": [
     realRun({ isRehearsal: false }),
-    "The run then takes hours, 23 GiB of memory and 15 GB of disk. Its Groth16 keys are for development only. " +
+    "The run then takes over an hour, 23 GiB of memory and 15 GB of disk. Its Groth16 keys are for development only. " +
     "If you stop the command, start it again, and it goes on."
   ]
 }
