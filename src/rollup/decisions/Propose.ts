@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { encodeDeployData, type Hex } from "viem"
 import { writeJoinFile } from "../../chains/JoinFile.ts"
 import { payerOf, type RollupContracts } from "../../chains/l1/account/Registration.ts"
-import { readDeployment } from "../../chains/l1/contracts/Deployment.ts"
+import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { verifierIn, verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
@@ -29,7 +29,7 @@ import { beside, type L1Step, nextJoinOf, type RollupFiles, upgradedJoin, type W
 import { findHeader } from "./ResumePoint.ts"
 import { createOnce, type Reuse, type Sender } from "./Sending.ts"
 import type { Registry } from "./Progress.ts"
-import { resumePointOf } from "./SuccessorReview.ts"
+import { keysIn, resumePointOf } from "./SuccessorReview.ts"
 import { readPayee, windDownCode, windDownSource } from "./WindDown.ts"
 
 export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): L1Step<Decision> {
@@ -146,6 +146,18 @@ const checkGovernor = ({ governor }: Registry, { file, path }: Deployable): Effe
   return Effect.fail(refuse(`no upgrade changes the governor. ${cure}`))
 }
 
+/** The review shows only the verifiers' keys, so a manifest with others would first be noticed by the provers. */
+const warnOfOtherKeys = Effect.fnUntraced(function*({ proofSystems }: Deployment): L1Step<void> {
+  for (const [system, { verifier, verifyingKeys }] of Object.entries(proofSystems)) {
+    const keys = yield* readL1("reading the new verifier's keys", (client) => keysIn({ client }, verifier))
+    if (keys === verifyingKeys) continue
+    yield* Effect.logWarning(
+      `the manifest of ${system} states the verifying keys ${verifyingKeys}, but its verifier reports ${keys ?? "none"}. ` +
+        "Provers could not settle with that key folder. Correct the manifest or the verifier, and propose the upgrade again"
+    )
+  }
+})
+
 /** Deploys verifiers and a state update as `rollup.json` describes them now, and writes `join.next.json`. */
 export const draftUpgrade = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, resumeAt?: number): L1Step<Decision> {
@@ -179,7 +191,9 @@ export const draftUpgrade = Effect.fnUntraced(
         })
     )
     yield* writeExplorerFiles(rollup.at("explorer"), registry.chainId, made, sourcesOf(options))
-    const next = upgradedJoin(files, rollup, yield* withVerifiersOf(rollup, deployment, contract))
+    const upgraded = yield* withVerifiersOf(rollup, deployment, contract)
+    yield* warnOfOtherKeys(upgraded)
+    const next = upgradedJoin(files, rollup, upgraded)
     yield* writeJoinFile(nextJoinOf(files), next)
     yield* Effect.logInfo(`${nextJoinOf(files)} describes the successor. Provers will need only the keys in ${next.proving.keys.join(", ")}`)
     return { kind: "successor", contract, namings: registry.namings, created, ...header && { header } }

@@ -58,7 +58,7 @@ const creationOf = async (subject: Pick<Subject, "client" | "created">, address:
   return (hint && (await findCreations(subject.client, hint.fromBlock, new Set([address]))).get(address)) ?? "0x"
 }
 
-export const keysIn = (rollup: Review, address: Address): Promise<Hex | undefined> =>
+export const keysIn = (rollup: Pick<Review, "client">, address: Address): Promise<Hex | undefined> =>
   unlessReverted(
     rollup.client.readContract({ address, abi: groth16BatchVerifierAbi, functionName: "verifyingKeysHash" })
   )

@@ -67,7 +67,11 @@ deployed("ST-10: an upgrade installs another program, and pays no block twice", 
   assert.match(await refused(proposing("upgrade")), /bond is .* No upgrade can change that/)
   edit({ proofSystems: program(2), parameters: { idleFallback: "3 hours" } })
   assert.include(await refused(deploying), "lignum propose upgrade")
-  for (const _ of [1, 2]) await ok(proposing("upgrade"))
+  const manifest = json("keys-2/manifest.json")
+  writeFileSync(at("keys-2/manifest.json"), JSON.stringify({ ...manifest, verifyingKeys: `0x${"3".repeat(64)}` }))
+  assert.match(await ok(proposing("upgrade")), /states the verifying keys 0x3+, but its verifier reports 0x0+2/)
+  writeFileSync(at("keys-2/manifest.json"), JSON.stringify(manifest))
+  for (const _ of [1, 2]) assert.notInclude(await ok(proposing("upgrade")), "but its verifier reports")
 
   assert.include(await refused([...approving(0), "--yes", "--keys", at("keys-1")]), "not created from any of your")
   const { file, shown } = await approve(0, "--keys", at("keys-2"))
