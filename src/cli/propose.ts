@@ -43,7 +43,8 @@ const forValidators = (out: string): string =>
 const forOwners = (out: string): string =>
   `Import ${out} into the Safe's Transaction Builder. Before signing, each owner runs ` +
   `${shellCommand("lignum", "review", out)} with --join and --l1. ` +
-  `Once the Safe has executed it, run ${shellCommand("lignum", "decide", out)}.`
+  `Once the Safe has executed it, run ${shellCommand("lignum", "decide", out)}. ` +
+  "A governor that is not a Safe sends the one call in the file's `transactions` instead of importing it."
 
 const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
   { out, validFor }: { readonly out: string; readonly validFor: Duration.Duration },

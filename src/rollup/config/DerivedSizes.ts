@@ -42,7 +42,7 @@ const findTraffic = Effect.fnUntraced(function*(source: SourceSection, node: str
   if (node === undefined) return Result.fail("no join.json is beside the file. Name a node of the chain with --source")
   return yield* openSource(source, node).pipe(
     Effect.flatMap((opened) => Effect.result(measureTraffic(opened))),
-    Effect.map(Result.mapError(({ reason }) => `--source does not show it: ${reason}. Check the node`)),
+    Effect.map(Result.mapError(({ reason }) => `--source does not show it: ${reason}. Check the node, wait if the chain is new`)),
     Effect.scoped
   )
 })

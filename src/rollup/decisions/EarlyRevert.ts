@@ -133,7 +133,7 @@ export const describeRevert = Effect.fnUntraced(function*(join: Pick<JoinFile, "
   const resumeAt = named === zeroAddress ? undefined : yield* readL1("reading the successor", (client) => resumeOf(client, named))
   return [
     `EARLY REVERT: ${spanText(1_000 * turnLength)} after this call, any account can revert all checkpoints after ${unit} ${tip}.`,
-    `At present, they reach up to ${unit} ${head}, and nothing has settled for ${spanText(1_000 * (now - idleSince))}.`,
+    `At present, they reach up to ${unit} ${head}, and L1 has waited for an update for ${spanText(1_000 * (now - idleSince))}.`,
     `Everything up to ${unit} ${tip} stays settled. Any update before the revert cancels it.`,
     `Provers get nothing for their proofs of a ${unit} that the validators then replace.`,
     ...resumeAt === undefined || resumeAt <= tip

@@ -78,7 +78,8 @@ export function* warningsOf(survey: Survey, change: TermChange, review: SizingRe
   if (newest === undefined) yield `no validator tells its newest batch, so batch ${fromBatch} may already exist`
   else if (fromBatch <= newest) {
     yield `the batches ${fromBatch} to ${newest} exist. Those without a checkpoint are replaced, ` +
-      "and their proofs are lost. The others keep their terms, unless L1 reverts them"
+      "and their proofs are lost. The others keep their terms, unless L1 reverts them. " +
+      "If provers fail at one of those, follow \"A batch is too large\" in docs/rollup/recovery.md"
   }
   for (const later of changes.filter((each) => each.fromBatch >= fromBatch)) {
     if (termsAt(rollup, changes, later.fromBatch) === later) {
