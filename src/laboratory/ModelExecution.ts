@@ -84,6 +84,8 @@ const eventFor = (
       return { ...by, _tag: "Deregister" }
     case "fund":
       return { ...by, _tag: "Fund", amount: call.amount }
+    case "payDebts":
+      return { ...by, _tag: "PayDebts", blocks: call.blocks }
     case "endow":
       return { ...by, _tag: "Endow", amount: call.amount }
     case "fundSettlement":

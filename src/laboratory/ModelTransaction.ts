@@ -52,6 +52,8 @@ export const ModelCall = Schema.Union([
   Schema.Struct({ kind: Schema.Literal("leave") }),
   /** Pays for future pots (RW-1). */
   Schema.Struct({ kind: Schema.Literal("fund"), amount: Wei }),
+  /** Credits debts for which the vault has the money (RW-9). */
+  Schema.Struct({ kind: Schema.Literal("payDebts"), blocks: Schema.Int }),
   /** Pays for bonuses and bounties (RW-6, ST-6). */
   Schema.Struct({ kind: Schema.Literal("endow"), amount: Wei }),
   /** Pays into the settlement fund (RW-11). */
@@ -108,6 +110,8 @@ export const modelGas = (call: ModelCall, isLate = false): bigint => {
       return redundantGas(gasOfSystem(call.redundant.system), call.redundant.provers.length)
     case "checkpoint":
       return checkpointGas
+    case "payDebts":
+      return 30_000n + 11_000n * BigInt(call.blocks)
     case "flag":
       return flagGas
     case "revert":

@@ -20,7 +20,7 @@ import type { PostingGetters } from "../../src/rollup/posting/PostingGetters.ts"
 
 type Chain = ModelChain["Service"]
 
-const called = ["register", "fund", "fundSettlement", "installSuccessor", "revertUnproven"]
+const called = ["register", "fund", "fundSettlement", "payDebts", "installSuccessor", "revertUnproven"]
 const abi = [...checkpointRegistryAbi, ...rewardVaultAbi, ...stateUpdateAbi].filter((item) => "name" in item && called.includes(item.name))
 
 const checkpointOf = ({ number, parentId, ...rest }) => new Checkpoint({ ...rest, parent: parentId, number: Number(number) } as never)
@@ -29,6 +29,7 @@ const callOf = ({ data, value }: Transaction): ModelCall => {
   if (data === "0x") return { kind: "nothing" }
   const { args, functionName } = decodeFunctionData({ abi, data })
   if (functionName === "installSuccessor") return { kind: "install" }
+  if (functionName === "payDebts") return { kind: "payDebts", blocks: Number(args[0]) }
   if (functionName === "revertUnproven") return { kind: "revert", fallback: checkpointOf(args[0]), oldest: checkpointOf(args[1]) }
   if (functionName !== "register") return { kind: functionName, amount: value } as ModelCall
   const [encoded, signers, signature] = args
@@ -87,7 +88,8 @@ export const modelGetters = (chain: Chain): PostingGetters["Service"] => ({
       const { claimed, owed, settlementFund: fund, unallocated } = observe(state, timestamp, [])
       const { epoch } = validatorsIn(blocks.slice(0, number + 1))
       const disowned = owed === 0n ? 0n : disownedIn(blocks.slice(0, number + 1))
-      return { head: state.registry.headId, epoch, fund, disowned, paid: unallocated + claimed.fees - owed }
+      const { backed } = state.vault.debts
+      return { head: state.registry.headId, epoch, fund, backed, disowned, paid: unallocated + claimed.fees - owed }
     }),
   officeAt: (number) =>
     Effect.map(blockAt(chain, number), ({ state, timestamp }) => {

@@ -119,7 +119,8 @@ export const watchingConditions = {
     facts: { owed: Schema.BigIntFromString },
     message: ({ owed }, { many }) => `the vault owes ${ether(owed)} to provers for settled ${many}`,
     cure: () =>
-      "Run `lignum post` or the sequencer with the paying account. Any account can call `fund()` on the vault. " +
+      "Run `lignum post` or the sequencer with the paying account. If it runs, its log says why it does not pay. " +
+      "Any account can pay with the vault's `fund()`, followed by `payDebts(n)` for more than 16 debts. " +
       "After a theft of keys, first read \"False fees\" in docs/rollup/decisions.md."
   })
 } as const

@@ -18,6 +18,8 @@ export interface DebtFacts {
   /** The state update in office. */
   readonly active: Address
   readonly owed: bigint
+  /** The part of `owed` for which the vault has the money. */
+  readonly backed: bigint
   /** The prover fees that any account has ever paid. */
   readonly paid: bigint
 }
@@ -27,7 +29,7 @@ const blocksAtOnce = 80
 export class DisownedDebts {
   readonly #client: PublicClient
   readonly #deployment: Deployment
-  /** Only a payment or another recovery changes the amount. */
+  /** Only a payment, its crediting or another recovery changes the amount. */
   #known: { readonly key: string; readonly amount: bigint } | undefined
 
   constructor(client: PublicClient, deployment: Deployment) {
@@ -37,7 +39,7 @@ export class DisownedDebts {
 
   async at(facts: DebtFacts): Promise<bigint> {
     if (facts.owed === 0n || facts.active === this.#deployment.stateUpdate) return 0n
-    const key = `${facts.active} ${facts.paid}`
+    const key = `${facts.active} ${facts.paid} ${facts.backed}`
     if (this.#known?.key !== key) this.#known = { key, amount: await this.#read(facts) }
     return this.#known.amount
   }

@@ -3,6 +3,7 @@
  * asked for state. A simulation replaces this service.
  */
 import { Context, type Effect, Layer, Struct } from "effect"
+import { min } from "effect/BigInt"
 import type { PublicClient } from "viem"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
@@ -33,6 +34,8 @@ export interface HeadAndFees {
   readonly paid: bigint
   /** What the settlement fund holds. */
   readonly fund: bigint
+  /** The debts for which the vault has the money, and which it has not credited yet (RW-9). */
+  readonly backed: bigint
   /** What the vault owes for blocks that a recovery has disowned (ST-11). Default: 0. */
   readonly disowned?: bigint
 }
@@ -57,7 +60,8 @@ export const readHeadAndFees = async (
   // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block. The fees of blocks
   // that a recovery skipped (ST-11) count as both. No prover gets them, so they pay for later blocks.
   const paid = unallocated + settledFees - owed
-  return { head: headId, epoch, fund, paid, disowned: await debts.at({ active, block, owed, paid }) }
+  const backed = min(owed, unallocated)
+  return { head: headId, epoch, fund, paid, backed, disowned: await debts.at({ active, backed, block, owed, paid }) }
 }
 
 export const readFundRules = async (client: PublicClient, deployment: Deployment): Promise<MarketRules | undefined> => {
