@@ -552,7 +552,7 @@ groups:
           severity: warning
         annotations:
           summary: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly."
-          description: "Tell its operator. If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
+          description: "If it only waits for L1 to finalize a revert, do nothing. Otherwise tell its operator. If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTermsDiffer
         expr: "lignum_condition{code=\"TermsDiffer\"} == 1"
@@ -592,7 +592,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Too few validators sign, so `lignum post` registers no checkpoint."
-          description: "Tell their operators: `ValidatorFailing` has the reason for each. L1 catches up by itself when they are back."
+          description: "`ValidatorFailing` has the reason and the remedy for each. L1 catches up by itself when they are back."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSettlementOverdue
         expr: "lignum_condition{code=\"SettlementOverdue\"} == 1"

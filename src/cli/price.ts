@@ -25,6 +25,7 @@ import { keyProgress } from "./keys/progress.ts"
 import { json, print, table } from "./output.ts"
 import { saveCost } from "./saveCost.ts"
 import { contractsIn } from "./proverAccount.ts"
+import { countOf } from "../domain/CountText.ts"
 
 /** The number of blocks whose average counts. */
 const sampled = 16
@@ -76,7 +77,7 @@ const measure = Effect.fnUntraced(function*(system: ProofSystem["Service"], numb
   const prove = (index: number) => system.proveBlock(witnesses[index % witnesses.length]!, anyProver, () => Effect.void)
   progress({ step: 1, steps: 2, stage: "warming up" })
   yield* prove(0)
-  progress({ step: 2, steps: 2, stage: `measuring ${runs * workers} proofs, ${workers} at a time` })
+  progress({ step: 2, steps: 2, stage: `measuring ${countOf(runs * workers, "proof")}, ${workers} at a time` })
   const [time] = yield* Effect.timed(Effect.forEach(Array.from({ length: runs * workers }, (_, index) => index), prove, { concurrency: workers }))
   if (!quiet && process.stderr.isTTY) process.stderr.write("\n")
   return Duration.toMillis(time) / (runs * workers)

@@ -21,6 +21,7 @@ import { reportSource } from "./check/source.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { table } from "./output.ts"
 import { endAtSecondSignal, stoppable } from "./signals.ts"
+import { countOf } from "../domain/CountText.ts"
 
 export interface RehearsalFlags extends RehearsalConfig {
   readonly untilUpdates: number | undefined
@@ -32,7 +33,7 @@ const vital: ReadonlyArray<string> = ["final block", "start", "client", "witness
 
 const finalityText = ({ finality = "finalized", kind }: SourceRules): string => {
   if (kind !== "evm") return "as its blocks become final"
-  return typeof finality === "number" ? `at a depth of ${finality} blocks` : `up to its "${finality}" block`
+  return typeof finality === "number" ? `at a depth of ${countOf(finality, "block")}` : `up to its "${finality}" block`
 }
 
 const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): ReadonlyArray<string> => {

@@ -13,6 +13,7 @@ import { hasSource } from "../prover/node/hasSource.ts"
 import { json, moment, print, table } from "./output.ts"
 import { watched, watchedProver } from "./proverAccount.ts"
 import { csvLines } from "./rewardsCsv.ts"
+import { countOf } from "../domain/CountText.ts"
 
 const timeOf = ({ at }: Credited): string => moment(1_000 * Number(at.timestamp))
 
@@ -67,7 +68,7 @@ export const rewards = Command.make(
     if (csv) {
       const costs = yield* onL1(readGasCosts(contracts, [payer, prover], new Set(flat.map(({ transaction }) => transaction))))
       const unknown = [...costs.values()].filter((cost) => cost === undefined).length
-      if (unknown > 0) yield* Effect.logWarning(`the L1 provider gave no receipt of ${unknown} transactions, so their gas costs are empty`)
+      if (unknown > 0) yield* Effect.logWarning(`the L1 provider gave no receipt of ${countOf(unknown, "transaction")}, so their gas costs are empty`)
       return yield* print(false, {}, csvLines(flat, costs))
     }
     const unit = (yield* hasSource(node)) ? "batches" : "blocks"

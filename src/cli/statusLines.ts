@@ -11,9 +11,9 @@ import { ether, shortAmount } from "../domain/Ether.ts"
 import { asFarAsKnown, lacksL1, lacksLedger, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
 import { type Profit, totalGas } from "../domain/outbox/Profit.ts"
 import { moment } from "./output.ts"
-import { countOf } from "./jobs/lines.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
+import { countOf } from "../domain/CountText.ts"
 
 const unknown = [dim("not known yet")]
 

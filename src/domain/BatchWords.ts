@@ -27,6 +27,11 @@ export const rangeText = ({ from, to }: Record<"from" | "to", number>, unit: Uni
   return to - from === 1 ? `${unit.one} ${to}` : `${unit.many} ${from + 1} to ${to}`
 }
 
+/** The same for a range that includes `first`. */
+export const runText = ({ first, last }: Record<"first" | "last", number>, unit: Unit): string => {
+  return rangeText({ from: first - 1, to: last }, unit)
+}
+
 /** The name of a job's kind. */
 export const kindText = (kind: string, unit: Unit): string => kind === "block" ? unit.one : kind
 

@@ -7,7 +7,7 @@ import { BlockNumber } from "../../domain/Amount.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json } from "../output.ts"
 import { openDesk } from "./desk.ts"
-import { countOf } from "./lines.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 export class NothingToForget extends Schema.TaggedError<NothingToForget>()("NothingToForget", { block: BlockNumber }) {
   override get message() {

@@ -8,5 +8,3 @@ export const seconds = (milliseconds: number): string => `${(milliseconds / 1_00
 
 /** The host that has the job, or the last one that had it. */
 export const hostOf = ({ attempts }: Pick<Job, "attempts">): string => attempts.at(-1)?.host ?? "-"
-
-export const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`

@@ -8,7 +8,7 @@ import { JobId, JobState, JobUnknown } from "../../prover/jobs/Jobs.ts"
 import { configurationOrOperator } from "../configuration.ts"
 import { json } from "../output.ts"
 import { type Desk, job, openDesk } from "./desk.ts"
-import { countOf } from "./lines.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 /** The job is neither quarantined nor cancelled, so there is nothing to retry. */
 export class NothingToRetry extends Schema.TaggedError<NothingToRetry>()("NothingToRetry", { job: JobId, state: JobState }) {

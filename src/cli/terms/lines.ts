@@ -11,6 +11,7 @@ import { changedBy, costOf, type Plan, type RollupForecast } from "../../rollup/
 import { batchTimeOf } from "../../rollup/terms/NextChange.ts"
 import type { Survey } from "../../rollup/terms/Survey.ts"
 import { table } from "../output.ts"
+import { batchUnit, countText } from "../../domain/BatchWords.ts"
 
 export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch }: TermChange): object => ({
   fromBatch,
@@ -55,13 +56,13 @@ export const keptOf = ({ rollup }: JoinFile): { readonly json: object; readonly 
   const { minPot, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
   const ofMarket = [
     ["  minPot", `the vault fills each batch's pot to ${shortAmount(minPot)}, from your settlement fund`],
-    ["  refund", `for updates of ${updateBlocks} batches, or of any size after ${spanText(1_000 * updateInterval)}`],
+    ["  refund", `for updates of ${countText(updateBlocks, batchUnit)}, or of any size after ${spanText(1_000 * updateInterval)}`],
     ["  signalIdle", `the provers' flags count after ${spanText(1_000 * signalIdle)} without an update`]
   ]
   const rows = [
     ...parameters.market === undefined ? [] : ofMarket,
     ["  bonusCap", `a waiting batch earns at most ${shortAmount(parameters.bonusCap)} from the reserve`],
-    ["  checkpoints", `every ${checkpointInterval} batches`]
+    ["  checkpoints", `every ${countText(checkpointInterval, batchUnit)}`]
   ]
   return {
     lines: ["These stay as they were deployed:", ...table(rows)],

@@ -11,6 +11,7 @@ import { pipeline } from "node:stream/promises"
 import { createGunzip } from "node:zlib"
 import { createPublicClient, createTestClient, http } from "viem"
 import { hasCode } from "../../platform/errors/SystemFault.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 /** Number of journal blocks after which to take a new snapshot. Restoring a block takes about 10 ms. */
 const journalled = 1_000
@@ -216,5 +217,5 @@ export const replayJournal = Effect.fnUntraced(function*(url: string, file: stri
   const now = yield* Clock.currentTimeMillis
   yield* Effect.promise(() => request("anvil_setTime", Math.max(Math.floor(now / 1_000), Number(head.timestamp))))
   const lost = blocks.filter(({ number }) => number > Number(head.number)).length
-  if (lost > 0) yield* Effect.logWarning(`L1 resumes from block ${head.number}, because the ${lost} blocks after it could not be restored`)
+  if (lost > 0) yield* Effect.logWarning(`L1 resumes from block ${head.number}, because the ${countOf(lost, "block")} after it could not be restored`)
 })

@@ -6,6 +6,7 @@ import { shortAmount } from "../../domain/Ether.ts"
 import type { SettledUpdate } from "../Report.ts"
 import { nameOf, type News, type Picture, transferWay } from "./Picture.ts"
 import { count } from "../../platform/monitor/browser/Format.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 /** A live view draws what is `routine` in its row of blocks, and keeps a `highlight` longer than the rest. */
 export interface Sentence {
@@ -27,7 +28,7 @@ const aboutEvent = (event: L1Event): ReadonlyArray<Sentence> => {
       const signers = event.certificate.signers.toString(2).replaceAll("0", "").length
       // The deployment registers the first block without a certificate.
       if (signers === 0) return []
-      return [routine(`checkpoint ${event.checkpoint.number} is on L1, certified by ${signers} validators`)]
+      return [routine(`checkpoint ${event.checkpoint.number} is on L1, certified by ${countOf(signers, "validator")}`)]
     }
     case "CheckpointsReverted":
       return [highlight(`the checkpoints after ${event.headNumber} are reverted: they were not proven in time`)]

@@ -6,6 +6,7 @@ import { ether } from "../Ether.ts"
 import { Address, TransactionHash } from "../Hash.ts"
 import { alarmingHolds, explainHold } from "../outbox/Activity.ts"
 import { kind } from "./Kind.ts"
+import { countOf } from "../CountText.ts"
 
 export const sendingConditions = {
   BudgetSpent: kind({
@@ -105,7 +106,7 @@ export const sendingConditions = {
     meaning: "The account that pays for L1's gas can soon pay for no more updates.",
     /** The balance is in wei. */
     facts: { account: Address, balance: Schema.BigIntFromString, updates: Schema.Int },
-    message: ({ account, balance, updates }) => `the account ${account} has ${ether(balance)} left, enough for the gas of about ${updates} updates`,
+    message: ({ account, balance, updates }) => `the account ${account} has ${ether(balance)} left, enough for the gas of about ${countOf(updates, "update")}`,
     cure: ({ account }) => `Send ether to ${account}.`
   }),
   StoredTransactionForeign: kind({

@@ -4,6 +4,7 @@
 import { Schema } from "effect"
 import { spanText } from "../SpanText.ts"
 import { kind } from "./Kind.ts"
+import { countOf } from "../CountText.ts"
 
 const facts = { reason: Schema.String }
 
@@ -193,7 +194,9 @@ export const validatingConditions = {
     facts: { validator: Schema.String, reason: Schema.String },
     about: "validator",
     message: ({ reason, validator }) => `the validator ${validator} is left out: ${reason}`,
-    cure: () => "Tell its operator. If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
+    cure: () =>
+      "If it only waits for L1 to finalize a revert, do nothing. Otherwise tell its operator. " +
+      "If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
   }),
   TermsDiffer: kind({
     severity: "warning",
@@ -237,7 +240,7 @@ export const validatingConditions = {
     severity: "blocking",
     meaning: "Too few validators sign, so `lignum post` registers no checkpoint.",
     facts: { needed: Schema.Int, failing: Schema.Array(Schema.String) },
-    message: ({ failing, needed }) => `a checkpoint needs ${needed} signatures, and these validators give none: ${failing.join(", ")}`,
-    cure: () => "Tell their operators: `ValidatorFailing` has the reason for each. L1 catches up by itself when they are back."
+    message: ({ failing, needed }) => `a checkpoint needs ${countOf(needed, "signature")}, and these validators give none: ${failing.join(", ")}`,
+    cure: () => "`ValidatorFailing` has the reason and the remedy for each. L1 catches up by itself when they are back."
   })
 } as const

@@ -7,6 +7,7 @@ import { WitnessFileRef } from "../BlockWitness.ts"
 import { Address } from "../Hash.ts"
 import { shellCommand } from "../ShellCommand.ts"
 import { kind } from "./Kind.ts"
+import { countOf } from "../CountText.ts"
 
 const tellTheTeam = "If other provers fail at the same block, for example because it is too large, send this message to " +
   "the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
@@ -72,7 +73,7 @@ export const workConditions = {
     meaning: "No host that proves for this operator can do some of the jobs.",
     /** `missing` tells what the first job needs. */
     facts: { jobs: Schema.Int, first: Schema.String, missing: Schema.String },
-    message: ({ first, jobs, missing }) => `no host can do ${first}${jobs === 1 ? "" : ` and ${jobs - 1} other jobs`}: ${missing}`,
+    message: ({ first, jobs, missing }) => `no host can do ${first}${jobs === 1 ? "" : ` and ${countOf(jobs - 1, "other job")}`}: ${missing}`,
     cure: () => "Start a host that has what is missing. `lignum jobs list` shows the jobs."
   }),
   ProofsReplaced: kind({
@@ -80,7 +81,7 @@ export const workConditions = {
     meaning: "Another prover settles its own proofs in place of this node's. To save money, the node proves only blocks that are late.",
     facts: { proofs: Schema.Int, paid: Schema.Int, updates: Schema.Int },
     message: ({ paid, proofs, updates }, { many }) =>
-      `L1 paid for ${paid} of this node's ${proofs} proofs in ${updates} updates, so the node stands back and proves only ${many} that wait`,
+      `L1 paid for ${paid} of this node's ${proofs} proofs in ${countOf(updates, "update")}, so the node stands back and proves only ${many} that wait`,
     cure: () => "Check that the node has peers. It proves again by itself once its proofs are paid. `work.standBack` set to false makes it prove at a loss."
   }),
   NoBlocksAssigned: kind({

@@ -12,6 +12,7 @@ import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import { shortAmount } from "../Ether.ts"
 import type { SignalRule } from "./FeeSignal.ts"
 import { highestPrice } from "./ProverPrice.ts"
+import { countOf } from "../CountText.ts"
 
 const amount = Schema.BigIntFromString
 
@@ -90,7 +91,7 @@ export const explainFlagging = (state: Flagging): string => {
     case "NotRegistered":
       return "no flag: this node is not registered as a prover, and only provers with a bond may flag"
     case "TooFewUpdates":
-      return `no flag yet: this node's work was in ${state.updates} updates, and it takes ${state.minUpdates}`
+      return `no flag yet: this node's work was in ${countOf(state.updates, "update")}, and it takes ${state.minUpdates}`
     case "NoReputation":
       return "no flag: this node's reputation has faded away"
     case "BlocksOnTime":

@@ -7,7 +7,7 @@ import { Address } from "../Hash.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import { explainOutbox, OutboxActivity } from "../outbox/Activity.ts"
 import { explainNoUpdate, NoUpdate } from "./UpdatePlan.ts"
-import { blockUnit, type Unit } from "../BatchWords.ts"
+import { blockUnit, runText, type Unit } from "../BatchWords.ts"
 
 /** The blocks of an update, both included. */
 const blocks = { first: BlockNumber, last: BlockNumber }
@@ -64,14 +64,14 @@ export const explainActivity = (activity: Activity, unit: Unit = blockUnit): str
     case "AnotherProversTurn":
       return `only ${activity.holder} may submit in its turn: waiting for the next one`
     case "AnotherProversRun":
-      return `${activity.leader} leads ${unit.many} ${activity.first} to ${activity.last}: waiting for its update`
+      return `${activity.leader} leads ${runText(activity, unit)}: waiting for its update`
     case "AwaitsRaise":
-      return `holds ${unit.many} ${activity.first} to ${activity.last} back: the price is too low for this node, ` +
+      return `holds ${runText(activity, unit)} back: the price is too low for this node, ` +
         `and flags count only while ${unit.many} wait`
     case "OthersGoFirst":
-      return `lets others go first with ${unit.many} ${activity.first} to ${activity.last}`
+      return `lets others go first with ${runText(activity, unit)}`
     case "Assembling":
-      return `assembling ${unit.many} ${activity.first} to ${activity.last}` +
+      return `assembling ${runText(activity, unit)}` +
         (activity.ancestryOf === null ? "" : ` with their ancestry of checkpoint ${activity.ancestryOf}`)
     case "Sending":
       return explainOutbox(activity.transaction)

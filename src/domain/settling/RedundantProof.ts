@@ -7,7 +7,7 @@ import { BlockNumber } from "../Amount.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import type { Proof } from "../Proof.ts"
 import { redundantEarnings, type StatedTransition, type Transition, transitionClaim } from "../contracts/Transition.ts"
-import { blockUnit, type Unit } from "../BatchWords.ts"
+import { blockUnit, runText, type Unit } from "../BatchWords.ts"
 
 /** The blocks of the turn, both included. */
 export const TurnBlocks = Schema.Struct({ first: BlockNumber, last: BlockNumber })
@@ -45,7 +45,7 @@ export const isOver: (activity: TurnActivity) => boolean = Schema.is(Over)
 
 /** The transaction as its owner calls it. */
 export const redundantSubject = ({ first, last }: TurnBlocks, unit: Unit): string => {
-  return `the redundant proof of ${unit.many} ${first} to ${last}`
+  return `the redundant proof of ${runText({ first, last }, unit)}`
 }
 
 export const explainTurn = (activity: TurnActivity, unit: Unit = blockUnit): string => {

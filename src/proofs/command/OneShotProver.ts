@@ -13,6 +13,7 @@ import { awaitMemory, type CommandProver, type CommandSettings } from "./Command
 import { LocalWitness, localWitness } from "./LocalWitness.ts"
 import { limitOfRequest } from "./RequestLimit.ts"
 import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 /** How much of a wrong answer is shown, in characters. */
 const shownOutput = 200
@@ -101,7 +102,7 @@ export const oneShotProver = Effect.fnUntraced(
       }, verifying.withPermit),
       encode: Effect.fnUntraced(function*({ parts, ...update }, onProgress) {
         yield* awaitMemory(settings, "encode", onProgress)
-        return yield* askForProof(`the update of ${parts.length} blocks`, { request: "encode", blocks: parts.map(blockOf), ...update })
+        return yield* askForProof(`the update of ${countOf(parts.length, "block")}`, { request: "encode", blocks: parts.map(blockOf), ...update })
       }, Effect.scoped)
     }
   }

@@ -14,6 +14,7 @@ import { allSystems, type OnProgress, type ProofSystem, ProvingFailed, type Subm
 import { JobId, JobSpec, OutputCheck, OutputInvalid } from "./Jobs.ts"
 import { ProofFiles } from "../../proofs/ProofFiles.ts"
 import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
+import { rangeText } from "../../domain/BatchWords.ts"
 
 const bytesOf = <S extends Schema.Top & { readonly DecodingServices: never; readonly EncodingServices: never }>(schema: S) => {
   const codec = Schema.fromJsonString(Schema.toCodecJson(schema))
@@ -163,7 +164,7 @@ const recursiveJob = Effect.fnUntraced(function*(
   { from, to }: Pick<Statement, "from" | "to">,
   input: Uint8Array
 ) {
-  const range = `${(yield* ledgerUnit).many} ${from.number + 1} to ${to.number}`
+  const range = rangeText({ from: from.number, to: to.number }, yield* ledgerUnit)
   return spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the proof of ${range} for L1`, { system, gas: 0n, bigFrom: yield* BigFrom, input })
 })
 

@@ -145,7 +145,7 @@ export const SettlingConfig = Schema.Struct({
   /** In an order drawn for every update. It saves gas and proofs for L1, because those of the losers are wasted. */
   headStart: field("Let the provers of a race start this far apart (default: measured)", Schema.optionalKey(FiniteDuration)),
   claimAtLeast: field(
-    "Claim rewards once they reach this amount (default: 0.05 ETH)",
+    "Least reward to claim, once gas is at most 5 % of it (default: 0.05 ETH)",
     Schema.optionalKey(amount.check(Schema.makeFilter((wei: bigint) => wei > 0n || "an amount above 0")))
   ),
   redundancy: field("Use redundancy turns", defaulting(Schema.Boolean, true)),

@@ -6,6 +6,7 @@ import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "./Fact.ts"
 import { gasText } from "../../domain/Gas.ts"
+import { batchUnit, countText } from "../../domain/BatchWords.ts"
 
 export interface SizingReview {
   readonly usual: Forecast
@@ -52,7 +53,7 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
   }
   const shortest = shortestWait(workload)
   if (shortest <= day) return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
-  return `${failure}, or within a day. An update has at most ${system.maxBlocks} batches of ${gasText(largestBatch(speed))}, ` +
+  return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${gasText(largestBatch(speed))}, ` +
     `and its proof for L1 takes ${spanText(speed.encodeTime)}. The proof system must be faster, or allow a higher ` +
     "`maxBlocks`, `maxBlockGas` or `timeouts.prove` in its manifest"
 }
@@ -81,7 +82,7 @@ function* problemsOf(workload: Workload, sizes: Sizes, usual: Forecast, busy: Fo
 const factsOf = ({ traffic }: Workload, sizes: Sizes, usual: Forecast, busy: Forecast): ReadonlyArray<Fact> => {
   const waitText = ({ wait }: Forecast): string => wait === Infinity ? "for ever" : `up to ${spanText(wait)}`
   const limits = `at most ${timeText(sizes.blockTime)} or ${gasText(sizes.blockGas)}`
-  const rhythm = `${count(usual.updatesADay)} updates, and a checkpoint every ${sizes.checkpointInterval} batches`
+  const rhythm = `${count(usual.updatesADay)} updates, and a checkpoint every ${countText(sizes.checkpointInterval, batchUnit)}`
   return [
     ["traffic", gasText(meanGas(traffic)), `in a block, every ${timeText(traffic.blockTime)}`],
     ["batches a day", count(Math.ceil(day / usual.batch.time)), `each of ${limits}`],

@@ -23,6 +23,7 @@ import { readRegistry, readProgress, type Registry } from "./Progress.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { unsettledBlocks } from "./UnsettledBlocks.ts"
 import { payOut } from "./WindDown.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 /** Asks the operator a question after a warning. */
 export type GoOn = (question: string) => Effect.Effect<boolean>
@@ -154,7 +155,7 @@ const completeHandOver = Effect.fnUntraced(function*(
   { validators }: DecisionOf<"hand-over">,
   approvers: Decided["approvers"]
 ): L1Step<void> {
-  yield* Effect.logInfo(`the new set of ${validators.length} validators is active`)
+  yield* Effect.logInfo(`the new set of ${countOf(validators.length, "validator")} is active`)
   if (approvers.length === 0 && rollup.config !== undefined) {
     const { validators: configured } = yield* readRollupFile(rollup.config)
     if (keysOf(configured).join() === keysOf(validators).join()) return yield* recordHandOver(rollup, configured, () => true)

@@ -17,6 +17,7 @@ import { exactEther } from "../../domain/Ether.ts"
 import { explainDifferences } from "../../domain/source/Standing.ts"
 import { askBatch, compareWithValidator } from "../posting/BatchCheck.ts"
 import { type DecisionRefused, refuse } from "./Proposal.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 /** The servers that the reader's own `join.json` names. */
 export type Servers = Partial<Pick<JoinFile, "ledger" | "validators">>
@@ -120,6 +121,6 @@ export const describeValidators = Effect.fnUntraced(function*(
     const warning = `WARNING: the validator at ${host} has another batch: ${explainDifferences(differences, "there")}.`
     return differences.length === 0 ? [] : [warning]
   })
-  const count = `Of the ${validators.length} validators in join.json, ${same} confirmed this block and these totals.`
+  const count = `Of the ${countOf(validators.length, "validator")} in join.json, ${same} confirmed this block and these totals.`
   return [count, ...warnings]
 })

@@ -41,6 +41,7 @@ import { rereading } from "../../chains/l1/account/TxManager.ts"
 import { withAccountLock } from "../../chains/l1/account/AccountLock.ts"
 import { reviewSource } from "./SourceReview.ts"
 import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 /** A deployment that has begun. With the configuration, it determines every transaction. */
 const Started = Schema.Struct({
@@ -117,7 +118,7 @@ export const checkMarket = Effect.fnUntraced(function*(stated: Deployable, { vau
   const rollup = withRules(stated, keptRules(stated, rules))
   const { blocksPerUpdate } = file.settling
   if (file.market === undefined || rules.updateBlocks === rulesOf(rollup.file.parameters).updateBlocks) return rollup
-  const reason = `the settlement fund refunds updates of ${rules.updateBlocks} blocks, and this file leads to ` +
+  const reason = `the settlement fund refunds updates of ${countOf(rules.updateBlocks, "block")}, and this file leads to ` +
     `${blocksPerUpdate}. Undo the change, or set \`settling.blocksPerUpdate\` to ${rules.updateBlocks}`
   return yield* new ConfigurationUnusable({ path, reason })
 })

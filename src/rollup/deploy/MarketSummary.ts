@@ -9,6 +9,7 @@ import type { Fact } from "../config/Fact.ts"
 import { sharingFacts } from "../forecast/Sharing.ts"
 import type { Refund } from "../refund/Refunds.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 export const withoutMarket = {
   problem: "NO `market` SECTION, so this rollup has no settlement fund. Provers pay L1's gas from the blocks' fees, " +
@@ -52,7 +53,7 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
   if (leadTime === 0) return
   const run = updateBlocks * Duration.toSeconds(blockTime)
   if (run < Math.max(120, leadTime / 4)) {
-    yield `a run of ${updateBlocks} blocks takes only ${inMinutes(run)}, so leaders can fall behind: ` +
+    yield `a run of ${countOf(updateBlocks, "block")} takes only ${inMinutes(run)}, so leaders can fall behind: ` +
       `raise \`settling.blocksPerUpdate\`, or ${run < 120 ? "remove `market.ledRuns`" : "lower `market.leadTime`"}`
   }
   if (updateBlocks % checkpointInterval !== 0) {

@@ -35,6 +35,7 @@ import { viewFile } from "../../chains/l1/view/ViewFile.ts"
 import { L1Client } from "../../chains/l1/L1Client.ts"
 import { givenOrOwnAlarms } from "../../platform/telemetry/Alarms.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
+import { countOf } from "../../domain/CountText.ts"
 
 /** What a rollup makes of a block's inputs. */
 export interface ExecutedBlock<State> {
@@ -117,7 +118,7 @@ const makeCertifier = (rollup: RollupContracts, l1: Context.Context<L1Client>, p
     const needed = quorumOf(publicKeys.length)
     if (given.size < needed) {
       return yield* new SequencerUnfit({
-        reason: `certificates need the keys of ${needed} validators of L1's current set, but only ${given.size} were given`
+        reason: `certificates need the keys of ${countOf(needed, "validator")} of L1's current set, but only ${given.size} were given`
       })
     }
     signers.set(epoch, given)

@@ -9,6 +9,7 @@ import { firstDifference, mostChanges, sharedBy, startsWith, termsAt } from "../
 import type { TermChange } from "../../domain/source/Terms.ts"
 import type { SizingReview } from "../config/SizingReview.ts"
 import type { Survey } from "./Survey.ts"
+import { batchUnit, runText } from "../../domain/BatchWords.ts"
 
 /** Values that it leaves out stay as they are. */
 export interface Request {
@@ -77,7 +78,7 @@ export function* warningsOf(survey: Survey, change: TermChange, review: SizingRe
   const before = termsAt(rollup, changes, fromBatch)
   if (newest === undefined) yield `no validator tells its newest batch, so batch ${fromBatch} may already exist`
   else if (fromBatch <= newest) {
-    yield `the batches ${fromBatch} to ${newest} exist. Those without a checkpoint are replaced, ` +
+    yield `the validators have already made ${runText({ first: fromBatch, last: newest }, batchUnit)}. Batches without a checkpoint are replaced, ` +
       "and their proofs are lost. The others keep their terms, unless L1 reverts them. " +
       "If provers fail at one of those, follow \"A batch is too large\" in docs/rollup/recovery.md"
   }

@@ -27,6 +27,7 @@ import type { L1Follower } from "./L1Follower.ts"
 import { LedgerReader, type ReaderParts } from "./LedgerReader.ts"
 import { compareWithNode, firstDropped } from "./NodeCheck.ts"
 import { keptBatches } from "./PeerCopy.ts"
+import { batchUnit, rangeText } from "../../domain/BatchWords.ts"
 
 type Fault = SourceFault | StoreFault | L1Unavailable
 type Doing<A = void, E = Fault> = Effect.fn.Return<A, E>
@@ -198,7 +199,7 @@ export class BatchMaker {
     if (first <= Making.parentNumber(this.#state.work) + 1) this.#goOnFromNewest()
     yield* Effect.logInfo(`has new terms from batch ${added.join(", ")} on`)
     if (kept < newest) {
-      yield* Effect.logWarning(`the new terms came late, and replace the batches ${kept + 1} to ${newest}`)
+      yield* Effect.logWarning(`the new terms came late, and replace ${rangeText({ from: kept, to: newest }, batchUnit)}`)
     }
   })
 

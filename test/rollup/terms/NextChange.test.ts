@@ -46,7 +46,7 @@ it.each([
   [["check the unit"], change(60, { floor: 10n ** 9n })],
   [["minPot"], change(60, { floor: 100n })],
   [["lignum simulate"], change(60, { blockGas: 200 })],
-  [["41 to 50 exist", "replaces the change"], change(41)]
+  [["already made batches 41 to 50", "replaces the change"], change(41)]
 ])("warns of %j", (words, next) => {
   expect([...warningsOf(survey, next)]).toEqual(words.map((word) => expect.stringContaining(word)))
 })

@@ -4,6 +4,7 @@
 import { Schema } from "effect"
 import { BlockRef } from "../../../domain/Block.ts"
 import { ProvingFailed } from "../../../proofs/ProofSystem.ts"
+import { countOf } from "../../../domain/CountText.ts"
 
 /** A revert replaced the block to prove (CP-4), so its proof is no longer needed. */
 export class BlockReplaced extends Schema.TaggedError<BlockReplaced>()("BlockReplaced", { block: BlockRef }) {
@@ -19,7 +20,7 @@ export class Quarantined extends Schema.TaggedError<Quarantined>()("Quarantined"
   reason: Schema.String
 }) {
   override get message() {
-    return `${this.job} is quarantined after ${this.attempts} attempts: ${this.reason}; see \`lignum jobs show ${this.job}\``
+    return `${this.job} is quarantined after ${countOf(this.attempts, "attempt")}: ${this.reason}; see \`lignum jobs show ${this.job}\``
   }
 }
 
