@@ -31,7 +31,7 @@ export const keysFinish = Command.make(
       ...proceedings(manifest.ceremony!),
       "",
       "Next: publish the folder. Every contributor, and anyone else, verifies it with",
-      `  npm run -s lignum -- keys verify --directory ${given.directory} ${sources(manifest)} --contribution HASH`
+      `  lignum keys verify --directory ${given.directory} ${sources(manifest)} --contribution HASH`
     ]
     yield* printLines(lines)
   })

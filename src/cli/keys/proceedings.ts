@@ -22,7 +22,7 @@ export const contribution = digitsFlag("contribution").pipe(
   Flag.optional
 )
 
-const command = "npm run -s lignum -- keys"
+const command = "lignum keys"
 
 /** The options with which every step compiles the circuits and checks the keys. */
 export const sources = ({ circuits: { block: { parameters } } }: Pick<KeyManifest, "circuits"> | CeremonyRecord): string =>

@@ -1,8 +1,9 @@
 /**
  * `lignum keys verify`: checks that a folder of keys is complete and matches its circuits.
  */
-import { Console, Effect, Option } from "effect"
+import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
+import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { verifyKeys } from "../../proofs/keys/CircuitKeys.ts"
 import { devnetKeysDirectory, encodeManifest } from "../../proofs/keys/CircuitManifest.ts"
 import { expectContribution } from "../../proofs/keys/ceremony/Ceremony.ts"
@@ -10,6 +11,19 @@ import { contribution, json, proceedings } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"
 import { printLines } from "../output.ts"
+
+/** `keys verify` got a folder of another proof system than Groth16. */
+export class KeysNotCircom extends Schema.TaggedError<KeysNotCircom>()("KeysNotCircom", {
+  directory: Schema.String,
+  system: Schema.String
+}) {
+  override get message(): string {
+    const instead = this.system === "ultrahonk"
+      ? "Build them again with `lignum keys build`, and compare `verifyingKeysHash` in both manifests"
+      : "Check a folder with a command by `lignum check prover`"
+    return `cannot verify ${this.directory}: its keys are for the proof system ${this.system}, and this command reads only circom keys. ${instead}.`
+  }
+}
 
 export const keysVerify = Command.make(
   "verify",
@@ -27,6 +41,9 @@ export const keysVerify = Command.make(
     json
   },
   Effect.fn(function*({ circuit, contribution, directory, json, ptau }) {
+    // `verifyKeys` explains a folder that cannot be read.
+    const { system } = yield* Effect.orElseSucceed(readKeyFolder(directory), () => ({ system: "groth16" }))
+    if (system !== "groth16") return yield* new KeysNotCircom({ directory, system })
     const report = yield* verifyKeys(directory, {
       circuit: Option.getOrUndefined(circuit),
       ptau: Option.getOrUndefined(ptau),
@@ -38,4 +55,4 @@ export const keysVerify = Command.make(
     yield* Console.log(`the keys in ${directory} are complete and match the circuits${Option.isSome(ptau) ? ", and their setup is valid" : ""}`)
     yield* printLines(ceremony === undefined ? ["They are for development only."] : proceedings(ceremony))
   })
-).pipe(Command.withDescription("Check keys against their manifest and circuits; with --ptau, also the setup"))
+).pipe(Command.withDescription("Check circom keys against manifest and circuits; with --ptau, also the setup"))
