@@ -43,7 +43,7 @@ export interface Check<R = never> {
   /** What the user should know although the check passes. */
   readonly remark?: Effect.Effect<string | undefined, Unchecked, R> | undefined
   /** What the user should change although the check passes. */
-  readonly caution?: Effect.Effect<Caution | undefined, Unchecked> | undefined
+  readonly caution?: Effect.Effect<Caution | undefined, Unchecked, R> | undefined
 }
 
 const Result = Schema.Struct({

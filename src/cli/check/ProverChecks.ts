@@ -1,13 +1,13 @@
 /**
  * What a key folder's command and verifier must do, checked with a few real blocks.
  */
-import { type Array, Effect, Fiber, type Scope } from "effect"
+import { Array, Effect, Fiber, type Scope } from "effect"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 import { concat } from "viem/utils"
 import { ProverGas, Wei } from "../../domain/Amount.ts"
 import type { BlockWitness } from "../../domain/BlockWitness.ts"
-import { type Address, toAddress } from "../../domain/Hash.ts"
+import { type Address, BlockHash, toAddress, toHex32 } from "../../domain/Hash.ts"
 import { blockStatement, type Leaf } from "../../domain/Proof.ts"
 import { scratchFolder } from "../../platform/files/ScratchFolder.ts"
 import { machineMebibytes } from "../../platform/process/MachineMemory.ts"
@@ -33,7 +33,11 @@ export const proverRules = {
   keys: "what the contract's `verifyingKeysHash()` returns",
   prover: "Each block's proof was made for the `prover` in its leaf",
   fees: "`proverFees` and `proverGas` of each leaf are those in its block's header.",
-  mergers: "L1 would pay a part of the reward to any account in it."
+  mergers: "L1 would pay a part of the reward to any account in it.",
+  chain: "`from` is the hash of the first leaf's parent, and each further leaf's parent is the leaf before it.",
+  execution: "Each block follows from its parent's state by the rollup's rules",
+  ancestry: "If `ancestry` is not empty, its last entry is the hash of a block that descends from the last leaf.",
+  submitter: "If `encode` makes a proof, also make `submitter` a public output."
 } as const
 type Rule = keyof typeof proverRules
 
@@ -65,6 +69,16 @@ const claimOf = ({ header, parent }: BlockWitness, prover: Address): RangeClaim 
 const withLeaf = ([first, ...rest]: RangeClaim["leaves"], change: Partial<Leaf>): RangeClaim["leaves"] => [{ ...first, ...change }, ...rest]
 
 const flipped = (proof: Uint8Array, at: number): Uint8Array => Uint8Array.from(proof, (byte, i) => i === at ? byte ^ 1 : byte)
+
+const otherHash = (hash: string): BlockHash => BlockHash.make(toHex32(BigInt(hash) ^ 1n))
+
+/** Lets a check pass with a warning where it would fail. */
+const asWarning = ({ look, ...check }: Check<Scope.Scope>): Check<Scope.Scope> => {
+  const caution = Effect.catchTag(Effect.andThen(look, Effect.undefined), "Finding", ({ advice, problem }) => {
+    return Effect.succeed({ problem, cure: `Correct that before you go live: “${advice.rule}”` })
+  })
+  return { ...check, look: Effect.void, caution }
+}
 
 /** Checks that need a process of their own. They come first, so that two provers never run at once. */
 const processChecks = ({ settings }: OpenCommand, witness: BlockWitness): ReadonlyArray<Check> => {
@@ -180,6 +194,40 @@ export const proverChecks = Effect.fnUntraced(function*(
     }
   ]
 
+  const chainChecks: ReadonlyArray<Check<Scope.Scope>> = [
+    {
+      subject: "the contract refuses another parent",
+      needs: accepted,
+      look: contractRefuses("chain", "another `from`", ({ from }) => ({ from: otherHash(from) }))
+    },
+    {
+      subject: "the contract refuses another block",
+      needs: accepted,
+      look: contractRefuses("execution", "another hash of its last block", ({ leaves }) => ({
+        leaves: Array.modifyLastNonEmpty(leaves, (leaf) => ({ ...leaf, blockHash: otherHash(leaf.blockHash) }))
+      }))
+    },
+    {
+      subject: "the contract refuses other gas",
+      needs: accepted,
+      look: contractRefuses("fees", "other prover gas", ({ leaves }) => ({
+        leaves: withLeaf(leaves, { proverGas: ProverGas.make(leaves[0].proverGas ^ 1n) })
+      }))
+    },
+    {
+      subject: "the contract refuses another checkpoint",
+      needs: accepted,
+      look: contractRefuses("ancestry", "a false `ancestry`, so provers can settle blocks that no validator has signed", (call) => ({
+        ancestry: [otherHash(call.ancestry[0] ?? call.from)]
+      }))
+    }
+  ]
+  const submitterCheck: Check<Scope.Scope> = {
+    subject: "the contract refuses another submitter",
+    needs: accepted,
+    look: contractRefuses("submitter", "another submitter, so a rival can copy it and take the reward", () => ({ submitter: rival }))
+  }
+
   return [
     ...manifestChecks(manifest, machineMebibytes()),
     // A zkVM's proofs take hours, and a fault of the contract shows at once.
@@ -215,6 +263,9 @@ export const proverChecks = Effect.fnUntraced(function*(
       needs: accepted,
       look: contractRefuses("fees", "other prover fees", ({ leaves }) => ({ leaves: withLeaf(leaves, { proverFees: Wei.make(leaves[0].proverFees ^ 1n) }) }))
     },
-    { subject: "the contract refuses another merger", needs: accepted, look: contractRefuses("mergers", "another merger", () => ({ mergers: [rival] })) }
+    { subject: "the contract refuses another merger", needs: accepted, look: contractRefuses("mergers", "another merger", () => ({ mergers: [rival] })) },
+    // Mocks often leave these out, and their proofs can be forged anyway.
+    ...manifest.developmentOnly ? chainChecks.map(asWarning) : chainChecks,
+    ...merging === undefined ? [] : [asWarning(submitterCheck)]
   ]
 })

@@ -42,11 +42,12 @@ const check = async (options: StandInOptions, fault?: readonly [file: string, ri
   const { checks } = lastLine(result) as { readonly checks: ReadonlyArray<Result> }
   const missing = checks.filter(({ result }) => result === "missing")
   assert.strictEqual(result.code === 0, missing.length === 0)
-  return { checks, missing: missing.map(({ subject }) => subject) }
+  const warned = checks.filter(({ severity }) => severity === "warning").map(({ subject }) => subject)
+  return { checks, warned, missing: missing.map(({ subject }) => subject) }
 }
 
 describe("lignum check prover", () => {
-  it.each([[{ protocol: 1 }, 12], [{ protocol: 2 }, 14], [{ merges: true }, 17]] as const)("passes a correct folder: %o", async (options, count) => {
+  it.each([[{ protocol: 1 }, 16], [{ protocol: 2 }, 18], [{ merges: true }, 22]] as const)("passes a correct folder: %o", async (options, count) => {
     const { checks } = await check(options)
     assert.deepStrictEqual(checks.filter(({ result }) => result !== "ok"), [])
     assert.strictEqual(checks.length, count)
@@ -76,8 +77,21 @@ describe("lignum check prover", () => {
   })
 
   it("finds a contract that ignores the work", async () => {
-    const { missing } = await check({ merges: true }, ["MergedHashVerifier.sol", "proof.length == 32 &&", "proof.length == 32 ||"])
+    const { missing, warned } = await check({ merges: true }, ["MergedHashVerifier.sol", "proof.length == 32 &&", "proof.length == 32 ||"])
     assert.deepStrictEqual(missing, ["the contract refuses another prover", "the contract refuses other fees", "the contract refuses another merger"])
+    const ignored = ["another parent", "another block", "other gas", "another checkpoint", "another submitter"]
+    assert.deepStrictEqual(warned, ignored.map((what) => `the contract refuses ${what}`))
+  })
+
+  it("finds a contract that ignores the ancestry, and only warns of a mock", async () => {
+    const found = ["the contract refuses another checkpoint"]
+    assert.deepInclude(await check({ protocol: 1 }), { missing: [], warned: found })
+    const real = { protocol: 1, manifest: { developmentOnly: false } }
+    assert.deepInclude(await check(real), { missing: found, warned: [] })
+    const rest = ",\n        bytes calldata proof\n    ) external pure returns (bool) {"
+    const { hash } = counterBlocks(3n, 1n, 5n)[2].header
+    const mended = ["HashVerifier.sol", rest, ` ancestry${rest} if (ancestry[0] != ${hash}) return false;`]
+    assert.deepInclude(await check(real, mended), { missing: [], warned: [] })
   })
 
   it.live("Z2: checks a contract that calls another one on a given L1, and sends nothing", () =>
