@@ -74,9 +74,10 @@ const otherHash = (hash: string): BlockHash => BlockHash.make(toHex32(BigInt(has
 
 /** Lets a check pass with a warning where it would fail. */
 const asWarning = ({ look, ...check }: Check<Scope.Scope>): Check<Scope.Scope> => {
-  const caution = Effect.catchTag(Effect.andThen(look, Effect.undefined), "Finding", ({ advice, problem }) => {
-    return Effect.succeed({ problem, cure: `Correct that before you go live: “${advice.rule}”` })
-  })
+  const caution = look.pipe(
+    Effect.as(undefined),
+    Effect.catchTag("Finding", ({ advice, problem }) => Effect.succeed({ problem, cure: `Correct that before you go live: “${advice.rule}”` }))
+  )
   return { ...check, look: Effect.void, caution }
 }
 
