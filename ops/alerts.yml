@@ -119,8 +119,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Another prover settles its own proofs in place of this node's. To save money, the node proves only blocks that are late."
-          description: "Check that the node has peers. It proves again by itself once its proofs are paid. `work.standBack` set to false makes it prove at a loss."
+          summary: "Another prover settles its own proofs in place of this node's. To save money, the node proves only blocks that wait longer than usual."
+          description: "Check that `lignum status` shows peers, then wait. The node tries proving again every 15 minutes to 8 hours, and goes on if L1 pays it. `work.standBack` set to false makes it prove at a loss."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumNoBlocksAssigned
         expr: "lignum_condition{code=\"NoBlocksAssigned\"} == 1"
@@ -136,7 +136,7 @@ groups:
           severity: warning
         annotations:
           summary: "A prover that had the first right to settle some blocks has used its own proofs in place of this node's. For some hours, the node proves none of that prover's blocks."
-          description: "Check that the node has peers. It tries again by itself after at most 16 of the leader's runs."
+          description: "Check that `lignum status` shows peers. The node tries again by itself after at most 16 of the leader's runs."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerUnavailable
         expr: "lignum_condition{code=\"LedgerUnavailable\"} == 1"
@@ -328,7 +328,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A transaction that the node did not send is on its way from the node's account. The node waits for it."
-          description: "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes."
+          description: "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes. If neither you nor a program of yours sent it, follow \"After a theft\" in docs/prover/keys.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumNonceUnexplained
         expr: "lignum_condition{code=\"NonceUnexplained\"} == 1"
@@ -400,7 +400,7 @@ groups:
           severity: warning
         annotations:
           summary: "The prover fees of the last 24 hours exceed the rollup's `price.dailyLimit`. They are still paid."
-          description: "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit`."
+          description: "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit` in rollup.json, and restart the poster. If not, cap what the poster pays with `l1.dailyPayments` in the same way, while you look for the cause."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPaymentsLimited
         expr: "lignum_condition{code=\"PaymentsLimited\"} == 1"
@@ -408,7 +408,7 @@ groups:
           severity: warning
         annotations:
           summary: "The poster has paid `l1.dailyPayments` in 24 hours. Checkpoints go on, and it pays the rest later."
-          description: "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments`. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+          description: "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments` in rollup.json, and restart the poster. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDebtNotAccepted
         expr: "lignum_condition{code=\"DebtNotAccepted\"} == 1"
@@ -416,7 +416,7 @@ groups:
           severity: warning
         annotations:
           summary: "Blocks from before a recovery have unpaid prover fees, which a thief may have invented. The vault pays its oldest debts first, so the poster pays no prover fees. Checkpoints go on."
-          description: "Finish the recovery first, because the fees of the blocks that it skips are not owed. To pay the rest, set `l1.acceptedDebt` in rollup.json to that amount, and restart the poster. Otherwise, deploy a new rollup."
+          description: "Finish the recovery first, because the fees of the blocks that it skips are not owed. To pay the rest, set `l1.acceptedDebt` in rollup.json to the amount that this alarm then shows, and restart the poster. The only way not to pay it is to deploy a new rollup."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceDown
         expr: "lignum_condition{code=\"SourceDown\"} == 1"
@@ -608,7 +608,7 @@ groups:
           severity: warning
         annotations:
           summary: "Blocks come faster than they settle, and the oldest checkpoint has waited for longer than `targetLag`, 30 minutes by default."
-          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If they are idle, raise what you pay them with `lignum terms change --price`, or have them raise `settling.maxBlocks`."
+          description: "Ask the provers what `lignum status` says. If their machines are busy, add provers. If it says that a proof pays less than their reservation price, raise the price: for an existing L2, with `lignum terms change --price`. If nothing waits for a proof, updates are the bottleneck: have them raise `settling.maxBlocks`, up to the proof system's limit."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTurnsNear
         expr: "lignum_condition{code=\"TurnsNear\"} == 1"

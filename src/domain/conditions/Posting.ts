@@ -12,7 +12,9 @@ export const postingConditions = {
     /** In wei. */
     facts: { fees: Schema.BigIntFromString, limit: Schema.BigIntFromString },
     message: ({ fees, limit }) => `the prover fees of the last 24 hours are ${ether(fees)}, above the limit of ${ether(limit)}`,
-    cure: () => "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit`."
+    cure: () =>
+      "Look at the load and the price with `lignum watch`. If both are as intended, raise `price.dailyLimit` in rollup.json, and restart the poster. " +
+      "If not, cap what the poster pays with `l1.dailyPayments` in the same way, while you look for the cause."
   }),
   PaymentsLimited: kind({
     severity: "warning",
@@ -22,8 +24,8 @@ export const postingConditions = {
     about: "purpose",
     message: ({ limit, purpose, unpaid }) => `the limit of ${ether(limit)} for 24 hours is reached, so ${ether(unpaid)} of ${purpose} are not paid yet`,
     cure: () =>
-      "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments`. Otherwise a thief has " +
-      "invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+      "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments` in rollup.json, " +
+      "and restart the poster. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
   }),
   DebtNotAccepted: kind({
     severity: "warning",
@@ -36,6 +38,7 @@ export const postingConditions = {
       "Any payment would count towards them, so no prover fees are paid",
     cure: () =>
       "Finish the recovery first, because the fees of the blocks that it skips are not owed. To pay the rest, " +
-      "set `l1.acceptedDebt` in rollup.json to that amount, and restart the poster. Otherwise, deploy a new rollup."
+      "set `l1.acceptedDebt` in rollup.json to the amount that this alarm then shows, and restart the poster. " +
+      "The only way not to pay it is to deploy a new rollup."
   })
 } as const

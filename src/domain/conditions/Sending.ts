@@ -46,7 +46,9 @@ export const sendingConditions = {
     meaning: "A transaction that the node did not send is on its way from the node's account. The node waits for it.",
     facts: alarmingHolds.ForeignTransaction,
     message: (facts) => explainHold({ _tag: "ForeignTransaction", ...facts }),
-    cure: () => "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes."
+    cure: () =>
+      "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes. " +
+      "If neither you nor a program of yours sent it, follow \"After a theft\" in docs/prover/keys.md."
   }),
   NonceUnexplained: kind({
     severity: "blocking",

@@ -26,7 +26,7 @@ export const setupConditions = {
   }),
   ContractsMissing: kind({
     severity: "fatal",
-    meaning: "L1 has no contracts at the addresses in the rollup's `join.json`. It is that of an earlier deployment, or the L1 provider is not in sync.",
+    meaning: "L1 has no contracts at the addresses in the rollup's `join.json`. The file is from an earlier deployment, or the L1 provider is not in sync.",
     facts: { problem: Schema.String },
     message: ({ problem }) => problem,
     cure: () => "Get the rollup's current `join.json`. If you have it, name another provider in `l1.url`."

@@ -39,7 +39,8 @@ export const watchingConditions = {
     },
     cure: () =>
       "Ask the provers what `lignum status` says. If their machines are busy, add provers. " +
-      "If they are idle, raise what you pay them with `lignum terms change --price`, or have them raise `settling.maxBlocks`."
+      "If it says that a proof pays less than their reservation price, raise the price: for an existing L2, with `lignum terms change --price`. " +
+      "If nothing waits for a proof, updates are the bottleneck: have them raise `settling.maxBlocks`, up to the proof system's limit."
   }),
   TurnsNear: kind({
     severity: "warning",

@@ -78,11 +78,13 @@ export const workConditions = {
   }),
   ProofsReplaced: kind({
     severity: "warning",
-    meaning: "Another prover settles its own proofs in place of this node's. To save money, the node proves only blocks that are late.",
+    meaning: "Another prover settles its own proofs in place of this node's. To save money, the node proves only blocks that wait longer than usual.",
     facts: { proofs: Schema.Int, paid: Schema.Int, updates: Schema.Int },
     message: ({ paid, proofs, updates }, { many }) =>
       `L1 paid for ${paid} of this node's ${proofs} proofs in ${countOf(updates, "update")}, so the node stands back and proves only ${many} that wait`,
-    cure: () => "Check that the node has peers. It proves again by itself once its proofs are paid. `work.standBack` set to false makes it prove at a loss."
+    cure: () =>
+      "Check that `lignum status` shows peers, then wait. The node tries proving again every 15 minutes to 8 hours, and goes on if L1 pays it. " +
+      "`work.standBack` set to false makes it prove at a loss."
   }),
   NoBlocksAssigned: kind({
     severity: "warning",
@@ -98,7 +100,7 @@ export const workConditions = {
       "A prover that had the first right to settle some blocks has used its own proofs in place of this node's. For some hours, the node proves none of that prover's blocks.",
     facts: { leaders: Schema.Array(Address) },
     message: ({ leaders }) => `the node leaves the runs of ${leaders.join(", ")} alone: its proofs were replaced`,
-    cure: () => "Check that the node has peers. It tries again by itself after at most 16 of the leader's runs."
+    cure: () => "Check that `lignum status` shows peers. The node tries again by itself after at most 16 of the leader's runs."
   }),
   LedgerUnavailable: kind({
     severity: "blocking",
