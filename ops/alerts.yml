@@ -680,7 +680,7 @@ groups:
           severity: warning
         annotations:
           summary: "The vault owes prover fees for settled blocks."
-          description: "Run `lignum post` or the sequencer with the paying account. If it runs, its log says why it does not pay. Any account can pay with the vault's `fund()`, followed by `payDebts(n)` for more than 16 debts. After a theft of keys, first read \"False fees\" in docs/rollup/decisions.md."
+          description: "Run `lignum post` or the sequencer with the paying account. If it runs, its log says what is left, or why it does not pay. Any account can pay with the vault's `fund()`. That credits 16 debts at most, and `payDebts(n)` up to n more. After a theft of keys, first read \"False fees\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDown
         expr: "up{job=\"lignum\"} == 0"

@@ -37,14 +37,14 @@ import { superviseLoops } from "../../platform/process/Loops.ts"
 import { retryForever, retryStream } from "../../platform/telemetry/Retry.ts"
 import { checkpointGas, FundKeeper, type FundOptions } from "./FundKeeper.ts"
 import { CertificateJudge, type Chain } from "./CertificateJudge.ts"
-import { type DebtOptions, DebtPayer } from "./DebtPayer.ts"
+import { DebtPayer } from "./DebtPayer.ts"
 import { DueCalls, type DueOptions } from "./DueCalls.ts"
 import { registrationsOf, rehearse } from "./Registrations.ts"
 import { type Progress, ProgressTracker } from "./ProgressTracker.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
 import { readPosterState, type StateServices, type PosterState, untilOutdated, viewWhere } from "./PosterState.ts"
 
-export interface PosterSettings extends DebtOptions, DueOptions, FeeOptions, FundOptions {
+export interface PosterSettings extends DueOptions, FeeOptions, FundOptions {
   readonly deployment: Pick<Deployment, "chainId" | "genesis" | "registry" | "vault">
   /** The planned time between two blocks. */
   readonly blockTime?: Duration.Input | undefined
@@ -112,7 +112,7 @@ class Rounds {
     this.#fund = fund
     this.#fees = fees
     this.#due = new DueCalls(options, options.deployment.registry)
-    this.#debts = new DebtPayer(options, options.deployment.vault)
+    this.#debts = new DebtPayer(options.deployment.vault)
   }
 
   /** Cancels what the source has withdrawn, or else takes the next step until the source withdraws something. */
@@ -149,13 +149,8 @@ class Rounds {
   /** Makes a due call, or pays for what L1 has registered, or else posts the next chain. Ends early if L1 changes. */
   #advance(state: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
-      if ((yield* this.#due.send(state)) || (yield* this.#payForHead(state)) || (yield* this.#debts.send(state))) return
-      const untilNews = Effect.raceAllFirst([
-        untilOutdated(state),
-        this.#due.untilOutdated(state),
-        this.#debts.untilDue(state),
-        this.#untilHeadIsConfirmed(state)
-      ])
+      if ((yield* this.#due.send(state)) || (yield* this.#payForHead(state))) return
+      const untilNews = Effect.raceAllFirst([untilOutdated(state), this.#due.untilOutdated(state), this.#untilHeadIsConfirmed(state)])
       const chain = yield* Effect.raceFirst(this.#nextChain(state), Effect.as(untilNews, undefined))
       if (chain === undefined) return
       // L1 refuses a checkpoint that another poster has just registered, which is no failure.
@@ -212,10 +207,12 @@ class Rounds {
   }
 
   /** Waits for checkpoints, and for the end of the others' head start. Undefined if a payment is to be tried again. */
-  #nextChain({ epoch, head }: PosterState): Step<Chain | undefined> {
+  #nextChain(state: PosterState): Step<Chain | undefined> {
+    const { epoch, head } = state
     return Effect.gen({ self: this }, function*() {
       const untilRetry = Effect.raceAllFirst([this.#fund.untilRetry(), this.#fees.untilRetry(), this.#due.untilRetry()])
-      const chain = yield* Effect.raceFirst(this.#waiting(head), Effect.as(untilRetry, undefined))
+      const meanwhile = this.#options.registersOnly ? Effect.never : this.#debts.run(state)
+      const chain = yield* Effect.raceAllFirst([this.#waiting(head), Effect.as(untilRetry, undefined), meanwhile])
       const forPayer = this.#options.registersOnly ? headStart.forPayer : 0
       const blocks = forPayer + (this.#lostIn === epoch ? headStart.forWinner : 0)
       if (chain === undefined || blocks === 0) return chain

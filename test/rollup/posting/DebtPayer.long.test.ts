@@ -8,11 +8,13 @@ import { word } from "../deciding.ts"
 import { deployed, fees } from "../decisions/deployed.ts"
 import { account } from "../deploying.ts"
 
-deployed("RW-9: a poster credits 80 debts in the real vault, without a further checkpoint", {}, async (its) => {
-  for (const number of Array.range(1, 80)) {
-    const totals = { totalProverFees: BigInt(number) * fees, totalProverGas: 0n }
+deployed("RW-9: a poster credits debts in the real vault, past 256 blocks without fees", {}, async (its) => {
+  const totals = { totalProverFees: 0n, totalProverGas: 0n }
+  for (const number of Array.range(1, 16 + 256 + 64)) {
+    const proverFees = number <= 16 || number > 16 + 256 ? fees : 0n
+    totals.totalProverFees += proverFees
     await its.certify({ number, blockHash: word(number), stateRoot: word(number), ...totals })
-    assert.isTrue(await its.settle(number))
+    assert.isTrue(await its.settle(number, undefined, number, { proverFees }))
   }
   await its.send({ ...its.vault, functionName: "fund", value: 80n * fees })
   assert.strictEqual(await its.read(its.vault, "owed"), 64n * fees)
@@ -25,7 +27,7 @@ deployed("RW-9: a poster credits 80 debts in the real vault, without a further c
     Effect.provide(layerView(rollup, account)),
     Effect.runPromise
   )
-  assert.strictEqual(await its.sent(), before + 1)
+  assert.strictEqual(await its.sent(), before + 2)
   const { gasUsed } = await its.chain.getBlock()
   assert.closeTo(Number(gasUsed), 730_000, 10_000)
 })

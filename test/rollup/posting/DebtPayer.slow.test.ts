@@ -1,6 +1,7 @@
 import { assert } from "@effect/vitest"
 import { Effect, Ref } from "effect"
 import { budgetInMemory } from "../../../src/chains/l1/account/GasBudget.ts"
+import { sumOf } from "../../../src/domain/Amount.ts"
 import { test, wait } from "../validator/committee.ts"
 import { batchesUpTo } from "../validator/model.ts"
 import { gwei, openPoster } from "./committeePoster.ts"
@@ -60,12 +61,37 @@ indebted("a poor account keeps its ether for checkpoints, and credits the debts 
 })
 
 indebted("the debts leave half of the daily budget for checkpoints", function*({ committee, owed, poster }) {
-  yield* poster.start({ budget: budgetInMemory(4_000_000n * gwei) })
+  const budget = budgetInMemory(4_000_000n * gwei)
+  yield* poster.start({ budget })
   yield* wait(600)
-  assert.match(poster.log.join("\n"), /half of `l1.dailyBudget`/)
+  assert.isTrue(sumOf((yield* budget.read).map(({ cost }) => cost)) <= budget.daily / 2n)
+  assert.match(poster.log.join("\n"), /half of dailyBudget/)
   yield* committee.after(60, { final: 102 })
   assert.deepStrictEqual(yield* poster.included, ["fund", "payDebts", "fund", "checkpoint"])
   yield* poster.start({ budget: budgetInMemory(50_000_000n * gwei) })
   yield* wait(120)
   assert.strictEqual(yield* owed, 0n)
+})
+
+indebted("a checkpoint takes the nonce of a call that is stuck at the budget", function*({ committee, poster }) {
+  yield* committee.call({ _tag: "Fund", amount: fees })
+  yield* poster.start({ budget: budgetInMemory(4_000_000n * gwei) })
+  while ((yield* poster.pending) === 0) yield* wait(0.1)
+  yield* poster.setPrice(4n)
+  yield* committee.after(120, { final: 102 })
+  assert.deepStrictEqual(yield* poster.included, ["fund", "checkpoint"])
+})
+
+indebted("a stranger's small payments do not prolong the wait after a lost race", function*({ committee, poster }) {
+  const { account, line } = poster
+  yield* poster.start({ paymentBudget: budgetInMemory(1n) })
+  yield* wait(60)
+  yield* Ref.set(line.loses, true)
+  yield* committee.after(20, { final: 102 })
+  yield* Ref.set(line.loses, false)
+  const rival = { to: account.address, data: "0x", nonce: yield* account.nonceAt("latest") }
+  const bid = { gas: 30_000n, fees: { maxFeePerGas: 9n * gwei, maxPriorityFeePerGas: 3n * gwei } }
+  yield* account.send(yield* account.sign(rival, bid))
+  for (let i = 0; i < 10; i++) yield* committee.call({ _tag: "Fund", amount: 1n })
+  assert.include(yield* poster.included, "checkpoint")
 })

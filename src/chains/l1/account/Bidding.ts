@@ -2,6 +2,7 @@
  * The offers of one transaction, for the `TxManager`. `domain/outbox/NextBid.ts` decides their terms.
  */
 import { Clock, Effect, Result } from "effect"
+import { max } from "effect/BigInt"
 import { ether, gwei } from "../../../domain/Ether.ts"
 import { type Bid, marketWithin, type NoBid, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type Fees, type GasMarket, usualMaxFeePerGas, usualMaxPriorityFeePerGas } from "../../../domain/outbox/GasPolicy.ts"
@@ -37,6 +38,8 @@ export interface TxCandidate {
   readonly onSigned?: (fees: Fees) => void
   /** Default: it is final. */
   readonly purpose?: Purpose
+  /** Marks a transaction that can wait. Each offer leaves the ether for so much gas, and half of the daily budget. */
+  readonly keptGas?: bigint
 }
 
 export const limitsOf = (by: FeeLimits): SenderLimits => ({
@@ -185,14 +188,19 @@ export class Bidding {
     market: GasMarket,
     last: Offer | undefined
   ): Step<NextBid> {
-    const { estimate, purpose = { _tag: "Final" }, step, transaction } = this.#candidate
+    const { estimate, keptGas, purpose = { _tag: "Final" }, step, transaction } = this.#candidate
     const { value = 0n } = transaction
     const balance = yield* named(step, this.#account.balanceAt("latest"))
     // L1 does not estimate a transfer of more than the account has.
     const gas = balance < value ? emptyGas : yield* estimate ?? named(step, this.#account.estimateGas(transaction))
     const spendings = yield* spendingsBeside(this.#limits.budget, this.#slot)
     const funds = { now: yield* Clock.currentTimeMillis, market, balance, spendings }
-    return nextBid(limitsOf(this.#limits), funds, { gas, value }, purpose, last)
+    const limits = limitsOf(this.#limits)
+    if (keptGas === undefined) return nextBid(limits, funds, { gas, value }, purpose, last)
+    const { baseFee, priorityFee } = marketWithin(limits, market)
+    const spare = max(balance - keptGas * (baseFee + priorityFee), 0n)
+    const dailyBudget = limits.dailyBudget && limits.dailyBudget / 2n
+    return nextBid({ ...limits, dailyBudget }, { ...funds, balance: spare }, { gas, value }, purpose, last)
   })
 
   /** If L1 has taken an offer that covers its price, then the price is not why it waits. */
@@ -202,6 +210,10 @@ export class Bidding {
     if (last?.isTaken && last.fees.maxFeePerGas >= price && last.fees.maxPriorityFeePerGas >= priorityFee) {
       return `it offers at least L1's price of ${gwei(price)} per gas, and is in no block. ` +
         "Check that the L1 provider passes transactions on, or add another one"
+    }
+    if (this.#candidate.keptGas !== undefined) {
+      if (hold?._tag === "AccountEmpty") return `${this.#account.address} keeps its ether for more urgent transactions. Send ether to it`
+      if (hold?._tag === "BudgetSpent") return "half of dailyBudget is kept for more urgent transactions. Wait, or raise it"
     }
     return hold?._tag === "Outbid" ? explainOutbid(hold) : hold && explainNoBid(hold, this.#account.address)
   }
