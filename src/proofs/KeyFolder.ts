@@ -36,6 +36,12 @@ const verifyingKeysOf = Effect.fnUntraced(function*(directory: string, system: P
   }
 })
 
+/** Reads only the proof system that a folder's manifest names. */
+export const readSystemName = Effect.fnUntraced(function*(directory: string): Effect.fn.Return<string, KeyFileError> {
+  const { json } = yield* readManifestDocument(path.join(directory, "manifest.json"))
+  return Predicate.hasProperty(json, "system") && Predicate.isString(json.system) ? json.system : "groth16"
+})
+
 /** Reads which proof system a folder's keys are for, the name that L1's verifier gives to them, and whether they are for development only. */
 export const readKeyFolder = Effect.fn("readKeyFolder")(function*(directory: string) {
   const file = path.join(directory, "manifest.json")

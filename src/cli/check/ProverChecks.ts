@@ -180,6 +180,16 @@ export const proverChecks = Effect.fnUntraced(function*(
     if (objection !== undefined) return yield* finding("contract", `it refuses the output of \`encode\`: ${objection}`)
   })
 
+  // L1 puts the checkpoint's block last, after any entries that the submitter has chosen.
+  const checkAncestry = Effect.gen(function*() {
+    const call = yield* update
+    const proven = call.ancestry[0] ?? Array.lastNonEmpty(call.leaves).blockHash
+    const harm = "so provers can settle blocks that no validator has signed"
+    yield* contractRefuses("ancestry", `a false \`ancestry\`, ${harm}`, () => ({ ancestry: [otherHash(proven)] }))
+    yield* contractRefuses("ancestry", `a false second entry in \`ancestry\`, ${harm}`, () => ({ ancestry: [proven, otherHash(proven)] }))
+    if (ancestry.length === 0) return yield* new Unchecked({ reason: "it needs three blocks" })
+  })
+
   const accepted = "the contract accepts the update"
   const mergeChecks: ReadonlyArray<Check> = [
     { subject: "merge", needs: "verify", look: Effect.asVoid(merged) },
@@ -197,34 +207,28 @@ export const proverChecks = Effect.fnUntraced(function*(
 
   const chainChecks: ReadonlyArray<Check<Scope.Scope>> = [
     {
-      subject: "the contract refuses another parent",
+      subject: "the contract's check of the parent",
       needs: accepted,
       look: contractRefuses("chain", "another `from`", ({ from }) => ({ from: otherHash(from) }))
     },
     {
-      subject: "the contract refuses another block",
+      subject: "the contract's check of the block",
       needs: accepted,
       look: contractRefuses("execution", "another hash of its last block", ({ leaves }) => ({
         leaves: Array.modifyLastNonEmpty(leaves, (leaf) => ({ ...leaf, blockHash: otherHash(leaf.blockHash) }))
       }))
     },
     {
-      subject: "the contract refuses other gas",
+      subject: "the contract's check of the gas",
       needs: accepted,
       look: contractRefuses("fees", "other prover gas", ({ leaves }) => ({
         leaves: withLeaf(leaves, { proverGas: ProverGas.make(leaves[0].proverGas ^ 1n) })
       }))
     },
-    {
-      subject: "the contract refuses another checkpoint",
-      needs: accepted,
-      look: contractRefuses("ancestry", "a false `ancestry`, so provers can settle blocks that no validator has signed", (call) => ({
-        ancestry: [otherHash(call.ancestry[0] ?? call.from)]
-      }))
-    }
+    { subject: "the contract's check of the ancestry", needs: accepted, look: checkAncestry }
   ]
   const submitterCheck: Check<Scope.Scope> = {
-    subject: "the contract refuses another submitter",
+    subject: "the contract's check of the submitter",
     needs: accepted,
     look: contractRefuses("submitter", "another submitter, so a rival can copy it and take the reward", () => ({ submitter: rival }))
   }

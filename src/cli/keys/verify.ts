@@ -3,7 +3,7 @@
  */
 import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
-import { readKeyFolder } from "../../proofs/KeyFolder.ts"
+import { readSystemName } from "../../proofs/KeyFolder.ts"
 import { verifyKeys } from "../../proofs/keys/CircuitKeys.ts"
 import { devnetKeysDirectory, encodeManifest } from "../../proofs/keys/CircuitManifest.ts"
 import { expectContribution } from "../../proofs/keys/ceremony/Ceremony.ts"
@@ -19,8 +19,8 @@ export class KeysNotCircom extends Schema.TaggedError<KeysNotCircom>()("KeysNotC
 }) {
   override get message(): string {
     const instead = this.system === "ultrahonk"
-      ? "Build them again with `lignum keys build`, and compare `verifyingKeysHash` in both manifests"
-      : "Check a folder with a command by `lignum check prover`"
+      ? "Run `lignum keys build` into a new folder, with the same circuit, setup and version of lignum, and compare all files"
+      : "Use `lignum check prover FOLDER --ledger URL`"
     return `cannot verify ${this.directory}: its keys are for the proof system ${this.system}, and this command reads only circom keys. ${instead}.`
   }
 }
@@ -42,7 +42,7 @@ export const keysVerify = Command.make(
   },
   Effect.fn(function*({ circuit, contribution, directory, json, ptau }) {
     // `verifyKeys` explains a folder that cannot be read.
-    const { system } = yield* Effect.orElseSucceed(readKeyFolder(directory), () => ({ system: "groth16" }))
+    const system = yield* Effect.orElseSucceed(readSystemName(directory), () => "groth16")
     if (system !== "groth16") return yield* new KeysNotCircom({ directory, system })
     const report = yield* verifyKeys(directory, {
       circuit: Option.getOrUndefined(circuit),

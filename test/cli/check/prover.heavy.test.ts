@@ -79,19 +79,20 @@ describe("lignum check prover", () => {
   it("finds a contract that ignores the work", async () => {
     const { missing, warned } = await check({ merges: true }, ["MergedHashVerifier.sol", "proof.length == 32 &&", "proof.length == 32 ||"])
     assert.deepStrictEqual(missing, ["the contract refuses another prover", "the contract refuses other fees", "the contract refuses another merger"])
-    const ignored = ["another parent", "another block", "other gas", "another checkpoint", "another submitter"]
-    assert.deepStrictEqual(warned, ignored.map((what) => `the contract refuses ${what}`))
+    const ignored = ["parent", "block", "gas", "ancestry", "submitter"]
+    assert.deepStrictEqual(warned, ignored.map((what) => `the contract's check of the ${what}`))
   })
 
   it("finds a contract that ignores the ancestry, and only warns of a mock", async () => {
-    const found = ["the contract refuses another checkpoint"]
+    const found = ["the contract's check of the ancestry"]
     assert.deepInclude(await check({ protocol: 1 }), { missing: [], warned: found })
     const real = { protocol: 1, manifest: { developmentOnly: false } }
     assert.deepInclude(await check(real), { missing: found, warned: [] })
     const rest = ",\n        bytes calldata proof\n    ) external pure returns (bool) {"
     const { hash } = counterBlocks(3n, 1n, 5n)[2].header
-    const mended = ["HashVerifier.sol", rest, ` ancestry${rest} if (ancestry[0] != ${hash}) return false;`]
-    assert.deepInclude(await check(real, mended), { missing: [], warned: [] })
+    const comparing = (entry) => ["HashVerifier.sol", rest, ` ancestry${rest} if (ancestry[${entry}] != ${hash}) return false;`]
+    assert.deepInclude(await check(real, comparing("0")), { missing: found, warned: [] })
+    assert.deepInclude(await check(real, comparing("ancestry.length - 1")), { missing: [], warned: [] })
   })
 
   it.live("Z2: checks a contract that calls another one on a given L1, and sends nothing", () =>
