@@ -5,7 +5,6 @@ import type { L1Event } from "../../chains/l1/Events.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import type { SettledUpdate } from "../Report.ts"
 import { nameOf, type News, type Picture, transferWay } from "./Picture.ts"
-import { count } from "../../platform/monitor/browser/Format.ts"
 import { countOf } from "../../domain/CountText.ts"
 
 /** A live view draws what is `routine` in its row of blocks, and keeps a `highlight` longer than the rest. */
@@ -51,7 +50,7 @@ const aboutNews = (before: Picture, news: News, after: Picture): ReadonlyArray<S
     case "Block": {
       const { header: { number, proverFees }, transfers } = news.block
       const newest = before.blocks.at(-1)?.number ?? 0
-      const made = routine(`block ${number}: ${count(transfers.length, "transfer")}, prover fees ${shortAmount(proverFees)}`)
+      const made = routine(`block ${number}: ${countOf(transfers.length, "transfer")}, prover fees ${shortAmount(proverFees)}`)
       if (newest < number) return [made]
       return [highlight(`blocks ${number} to ${newest} are dropped: the ledger resumes from block ${number - 1}`), made]
     }

@@ -3,19 +3,19 @@
  */
 import { devnetName } from "../../domain/DevnetNames.ts"
 import { ether } from "../../domain/Ether.ts"
-import { count } from "../../platform/monitor/browser/Format.ts"
+import { countOf } from "../../domain/CountText.ts"
 import type { DevnetReport, SeenStep } from "../Report.ts"
 import { updateLine } from "./Narration.ts"
 
 const totalsLine = ({ blocksProven, checkpoints, operators, proofsVerified }: DevnetReport, provers: number): string => {
   // A stopped prover cannot tell what it has proven.
   const whose = operators.length < provers ? " by the provers that still run" : ""
-  return `${count(checkpoints, "checkpoint")}, ${count(blocksProven, "block")} proven${whose}, ` +
-    `${count(proofsVerified, "proof")} verified by L1`
+  return `${countOf(checkpoints, "checkpoint")}, ${countOf(blocksProven, "block")} proven${whose}, ` +
+    `${countOf(proofsVerified, "proof")} verified by L1`
 }
 
 const operatorLine = ({ blocksProven, credited, leaves, name, updates }: DevnetReport["operators"][number]): string =>
-  `${name} proved ${count(blocksProven, "block")}, was paid for ${leaves}, brought ${count(updates, "update")}, ` +
+  `${name} proved ${countOf(blocksProven, "block")}, was paid for ${leaves}, brought ${countOf(updates, "update")}, ` +
   `and was credited ${ether(credited)}`
 
 const stepLine = ({ evidence, step }: SeenStep): string => `seen: ${step} (${Object.entries(evidence).map(([name, value]) => `${name} ${value}`).join(", ")})`

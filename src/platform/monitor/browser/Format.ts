@@ -30,8 +30,5 @@ export const whole = (amount: string | number): string => grouped.format(typeof 
 /** An address in short. */
 export const shortAddress = (address: string): string => `${address.slice(0, 6)}…${address.slice(-4)}`
 
-/** A noun with its number. */
-export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`
-
 /** A text that starts a sentence. */
 export const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`

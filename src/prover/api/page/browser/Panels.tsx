@@ -6,7 +6,8 @@ import { asFarAsKnown, auditText, knowsPhase, lacksL1 } from "../../Verdict.ts"
 import { useRemaining } from "./Clock.ts"
 import { Ether } from "./Ether.tsx"
 import { chain, earnings, node, peers, price, scene, settling, type State, unit, work } from "./Connection.ts"
-import { clockTime, count, countdown, sentence, short } from "../../../../platform/monitor/browser/Format.ts"
+import { countOf } from "../../../../domain/CountText.ts"
+import { clockTime, countdown, sentence, short } from "../../../../platform/monitor/browser/Format.ts"
 import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { Panel } from "../../../../platform/monitor/browser/Parts.tsx"
 import { Prose } from "../../../../platform/monitor/browser/Prose.tsx"
@@ -208,7 +209,7 @@ export const WorkPanel = () => {
   return (
     <Panel title="Proving">
       <p class="figure">
-        {busy} <span class="unit">of {count(all, "worker")} busy</span>
+        {busy} <span class="unit">of {countOf(all, "worker")} busy</span>
       </p>
       <ul class="running">{now.running.map((job) => <Running key={`${job.kind}${job.block}`} {...job} />)}</ul>
       <dl>
@@ -221,14 +222,14 @@ export const WorkPanel = () => {
         {now.waiting > 0 && (
           <>
             <dt>Waiting</dt>
-            <dd>{count(now.waiting, "job")}</dd>
+            <dd>{countOf(now.waiting, "job")}</dd>
           </>
         )}
         {now.quarantined > 0 && (
           <>
             <dt>Quarantined</dt>
             <dd>
-              {count(now.quarantined, "job")} failed too often. <code>lignum jobs list</code> shows why.
+              {countOf(now.quarantined, "job")} failed too often. <code>lignum jobs list</code> shows why.
             </dd>
           </>
         )}
@@ -292,7 +293,7 @@ export const PeersPanel = () => {
           </li>
         ))}
       </ul>
-      <p class="note">{count(now.fetched, "proof")} fetched from peers, {now.given} given</p>
+      <p class="note">{countOf(now.fetched, "proof")} fetched from peers, {now.given} given</p>
     </Panel>
   )
 }
