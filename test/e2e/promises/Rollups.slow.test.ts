@@ -124,6 +124,37 @@ describe("format 3", () => {
     expect(lastLine(watched).rollup.settling).toMatchObject({ settledBlock: 2 })
   })
 
+  stored("a validator stands by its signed cut, although a further block has closed that batch", restoreRollup(3, "cut"), function*(stage) {
+    const { ledger, setHeight } = stage
+    setHeight(106)
+    yield* validating(stage)
+    const { view } = yield* posting(stage)
+    expect(yield* checkpointsUpTo(view, 3)).toEqual([2, 3])
+
+    setHeight(108)
+    expect(yield* checkpointsUpTo(view, 4)).toEqual([2, 3, 4])
+    const witness = textAt(`${ledger}/witness-file?block=3`)
+    yield* until("the cut has its witness", witness, { holds: (text) => text === "blocks 105 to 105" })
+  })
+
+  stored("a rollup with led runs installs its pending successor, and keeps its prover", restoreRollup(3, "led", "then"), function*(stage) {
+    const { at, chain, l1, setHeight } = stage
+    const read = (name) => JSON.parse(readFileSync(at(name), "utf8"))
+    const next = read("join.next.json")
+    expect(read("join.json").rollup).not.toEqual(next.rollup)
+    setHeight(108)
+    yield* Effect.scoped(Effect.gen(function*() {
+      yield* validating(stage)
+      expect(yield* checkpointsUpTo((yield* posting(stage)).view, 4)).toEqual([2, 4])
+    }))
+
+    yield* passAWeek(chain)
+    yield* succeeding("decide", at("upgrade.json"), "--config", at("rollup.json"))
+    expect(read("join.json").rollup).toEqual(next.rollup)
+    const watched = yield* Effect.promise(() => lignumHere(["watch", "--join", at("join.json"), "--l1", l1, "--once", "--json"]))
+    expect(lastLine(watched).rollup).toMatchObject({ registeredProvers: 1 })
+  })
+
   stored("a rehearsal settles by the team's edited files, and keeps its first run", openStage(), function*(stage) {
     const { at } = stage
     restoreFolder(3, "rehearsal", { ...stage, folder: at("rehearsal") })

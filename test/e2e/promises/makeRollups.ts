@@ -4,14 +4,16 @@
  *
  *     npx node test/e2e/promises/makeRollups.ts 3 1622caf2 sequencer validator
  *     npx node test/e2e/promises/makeRollups.ts 3 9ba6adc8 terms governed rehearsal
+ *     npx node test/e2e/promises/makeRollups.ts 3 d637153c cut led
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Effect, Schema } from "effect"
+import { Effect, Exit, Schema, Scope } from "effect"
 import { execFile } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { promisify } from "node:util"
 import { createWalletClient, http, toHex } from "viem"
+import { mnemonicToAccount } from "viem/accounts"
 import { Header } from "../../../src/domain/Block.ts"
 import { provePossession } from "../../../src/domain/QuorumCertificate.ts"
 import { runMain } from "../../../src/platform/process/RunMain.ts"
@@ -86,10 +88,11 @@ const validating = Effect.fnUntraced(function*(stage, fields, work) {
     keyFile: at("validator.key"),
     listen
   })
-  const { view } = yield* library.postRollup(at("rollup.json"), { ...listen, port: 0 })
+  const posting = yield* Scope.fork(yield* Effect.scope)
+  const { view } = yield* Scope.provide(library.postRollup(at("rollup.json"), { ...listen, port: 0 }), posting)
   setHeight(104)
   yield* checkpointed(view, 2)
-  yield* work(view)
+  yield* work(view, Scope.close(posting, Exit.void))
   // The programs store their view of L1 once it is final.
   yield* Effect.promise(() => chain.mine({ blocks: 70 }))
   yield* Effect.sleep("20 seconds")
@@ -156,6 +159,47 @@ const saveGoverned = Effect.fnUntraced(function*(checkout) {
   yield* saveRollup(format, "governed", stage)
 })
 
+/** The chain has paused after block 105. The validator has signed a batch 3 that ends there, which L1 lacks. */
+const saveCut = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const ask = async (question) => (await fetch(`${stage.ledger}/${question}`)).json()
+  yield* validating(
+    stage,
+    {},
+    Effect.fnUntraced(function*(_view, stopPosting) {
+      yield* stopPosting
+      stage.setHeight(105)
+      const { head } = yield* until("a cut is offered", () => ask("offer"), {
+        holds: ({ checkpoints }) => checkpoints.length > 0,
+        within: "2 minutes"
+      })
+      yield* Effect.promise(() => ask(`signature?parent=${head}&number=3`))
+      yield* until("the cut is signed", async () => (await ask("offer")).signedCut?.height === 105)
+    })
+  )
+  yield* saveRollup(format, "cut", stage)
+})
+
+/** A rollup with led runs and one registered prover. Its Safe has named a successor, which is not installed yet. */
+const saveLed = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const { at, chain, configure, l1, lignum } = stage
+  const sender = { chain, wallet: createWalletClient({ account: team, transport: http(l1) }) }
+  const market = { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ledRuns: true }
+  const led = { governor: yield* Effect.promise(() => createSafe(sender)), market }
+  const prover = mnemonicToAccount("test test test test test test test test test test test junk", { addressIndex: 1 })
+  const node = { join: "join.json", data: "prover", proving: { keys: "keys" } }
+  yield* validating(stage, led, () => witnessed(stage, 2))
+  writeFileSync(at("prover.key"), toHex(prover.getHdKey().privateKey), { mode: 0o600 })
+  writeFileSync(at("node.json"), JSON.stringify({ ...node, l1: { url: l1, keyFile: "prover.key" } }))
+  yield* lignum("register --config node.json")
+  configure({ ...withSource, ...led, parameters: { idleFallback: "4 hours" } })
+  yield* lignum("propose upgrade --config rollup.json --out upgrade.json")
+  yield* Effect.promise(() => execute(sender, at("upgrade.json")))
+  yield* lignum("decide upgrade.json --config rollup.json")
+  yield* saveRollup(format, "led", stage)
+})
+
 /** One run has settled an update. The team has then changed the checkpoints' interval from 2 to 3. */
 const saveRehearsal = Effect.fnUntraced(function*(checkout) {
   const stage = yield* prepare(checkout)
@@ -170,7 +214,9 @@ const folders = {
   validator: saveValidator,
   terms: saveTerms,
   governed: saveGoverned,
-  rehearsal: saveRehearsal
+  rehearsal: saveRehearsal,
+  cut: saveCut,
+  led: saveLed
 }
 
 runMain(
