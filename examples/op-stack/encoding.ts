@@ -69,12 +69,19 @@ export const encodeReceipt = ({ cumulativeGasUsed, logs, logsBloom, status, type
   return concat([number(type), toRlp([number(status), number(cumulativeGasUsed), logsBloom, entries])])
 }
 
-export type Frame = Hex | ReadonlyArray<Frame>
+export type Frame = Hex | Buffer | ReadonlyArray<Frame>
+
+export const bufferOf = (hex: Hex): Buffer => Buffer.from(hex.slice(2), "hex")
+
+const contentOf = (part: Frame): Buffer => {
+  if (typeof part === "string") return bufferOf(part)
+  return Buffer.isBuffer(part) ? part : frames(part)
+}
 
 /** Writes each part after its length, as `frames` in `examples/sp1/statement` does. */
 export const frames = (parts: ReadonlyArray<Frame>): Buffer =>
   Buffer.concat(parts.flatMap((part) => {
-    const content = typeof part === "string" ? Buffer.from(part.slice(2), "hex") : frames(part)
+    const content = contentOf(part)
     const length = Buffer.alloc(4)
     length.writeUInt32LE(content.length)
     return [length, content]

@@ -5,7 +5,10 @@
 import { Schema } from "effect"
 import { writeFile } from "node:fs/promises"
 import { createInterface } from "node:readline"
+// `lignum/rollup` exports this, too. Validators run this script in a clone, where that package is not built.
+import { parseLargeJson } from "../../src/rollup/sources/LargeJson.ts"
 import { Bytes, frames } from "./encoding.ts"
+import { L1 } from "./l1.ts"
 import { type Call, OpChain, Pruned } from "./opChain.ts"
 import { Witnesses } from "./witness.ts"
 
@@ -25,7 +28,8 @@ const Reply = Schema.Union([
 const connect = (name: string, url: string): Call => async (result, method, ...params) => {
   const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })
   const reply = await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body })
-    .then(async (response) => Schema.decodeUnknownSync(Reply)(await response.json()))
+    .then((response) => response.arrayBuffer())
+    .then((bytes) => Schema.decodeUnknownSync(Reply)(parseLargeJson(Buffer.from(bytes))))
     .catch(() => Promise.reject(new Error(`${name} does not answer ${method}. Check that it runs at its URL`)))
   if ("result" in reply) return Schema.decodeUnknownSync(result)(reply.result)
   throw new Error(`${name} refuses ${method}: ${reply.error.message}`, { cause: reply.error.message })
@@ -60,7 +64,7 @@ if (urls.length < 2 || urls.length > 3 || !urls.every((url) => /^https?:\/\//.te
 }
 const execution = connect("the execution node", urls[0]!)
 const chain = new OpChain(execution, connect("op-node", urls[1]!))
-const witnesses = urls[2] === undefined ? undefined : new Witnesses(execution, connect("L1's node", urls[2]))
+const witnesses = urls[2] === undefined ? undefined : new Witnesses(execution, new L1(connect("L1's node", urls[2])))
 const refusal = (error: Error): Schema.JsonObject => ({ error: error.message, pruned: error instanceof Pruned })
 for await (const line of createInterface({ input: process.stdin })) {
   console.log(JSON.stringify(await answer(chain, witnesses, line).catch(refusal)))

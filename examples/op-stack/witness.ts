@@ -2,8 +2,10 @@
  * Collects the input of SP1's program `op-evm` from op-geth and L1. The program trusts none of it.
  */
 import { Schema } from "effect"
+import { hash as digest } from "node:crypto"
 import { concat, fromRlp, type Hex, keccak256, slice, toHex, toRlp } from "viem"
-import { Bytes, encodeHeader, encodeReceipt, type Frame, JsonHeader, JsonReceipt } from "./encoding.ts"
+import { bufferOf, Bytes, encodeHeader, type Frame, JsonHeader } from "./encoding.ts"
+import type { L1 } from "./l1.ts"
 import type { Call } from "./opChain.ts"
 
 const ExecutionWitness = Schema.Struct({
@@ -26,9 +28,9 @@ interface Block {
 
 export class Witnesses {
   readonly #execution: Call
-  readonly #l1: Call
+  readonly #l1: L1
 
-  constructor(execution: Call, l1: Call) {
+  constructor(execution: Call, l1: L1) {
     this.#execution = execution
     this.#l1 = l1
   }
@@ -37,19 +39,23 @@ export class Witnesses {
   async of(from: number, to: number, inbox: string): Promise<ReadonlyArray<Frame>> {
     const parent = await this.#block(from - 1)
     const blocks: Array<Frame> = []
-    const parts = new Set<Hex>()
+    // A set of the parts themselves could take hours, because V8 hashes a long string only by its length.
+    const parts = new Map<string, Buffer>()
     let { origin } = parent
     for (let height = from; height <= to; height++) {
       const block = await this.#block(height)
       const signed = block.transactions.filter((transaction) => !transaction.startsWith(depositType))
-      blocks.push([signed, block.origin === origin ? [] : await this.#l1Block(block.origin)])
+      blocks.push([signed, block.origin === origin ? [] : await this.#l1.block(block.origin)])
       origin = block.origin
       const { codes, headers, state } = await this.#execution(ExecutionWitness, "debug_executionWitness", toHex(height))
-      for (const part of [...state, ...codes, ...headers.map(encodeHeader)]) parts.add(part)
+      for (const part of [...state, ...codes, ...headers.map(encodeHeader)]) {
+        parts.set(digest("sha256", part), bufferOf(part))
+      }
     }
-    const parentOrigin = encodeHeader(await this.#l1Header(parent.origin))
-    const toInbox = await this.#l1HeadersAfter(origin, inbox)
-    return [parent.header, parent.transactions, parentOrigin, blocks, toInbox, ...[...parts].toSorted()]
+    const parentOrigin = await this.#l1.header(parent.origin)
+    const toInbox = await this.#l1.headersAfter(origin, inbox)
+    const sorted = [...parts.values()].toSorted(Buffer.compare)
+    return [parent.header, parent.transactions, parentOrigin.rlp, blocks, toInbox, ...sorted]
   }
 
   /** The trie node, code or header with this hash. op-geth's witnesses leave some out. */
@@ -74,29 +80,5 @@ export class Witnesses {
     if (transactions[0] === undefined) throw new Error(`block ${height} is the genesis, and op-evm must start after that`)
     const l1Info = fromRlp(slice(transactions[0], 1)).at(-1) as Hex
     return { header: toRlp(header), transactions, origin: slice(l1Info, 100, 132) }
-  }
-
-  async #l1Block(hash: Hex): Promise<ReadonlyArray<Hex>> {
-    const header = encodeHeader(await this.#l1Header(hash))
-    const receipts = await this.#l1(Schema.NullOr(Schema.Array(JsonReceipt)), "eth_getBlockReceipts", hash)
-    if (receipts === null) throw new Error(`L1's node lacks the receipts of ${hash}. Name one that keeps them`)
-    return [header, ...receipts.map(encodeReceipt)]
-  }
-
-  async #l1Header(hash: string): Promise<typeof JsonHeader.Type> {
-    const header = await this.#l1(Schema.NullOr(JsonHeader), "eth_getBlockByHash", hash, false)
-    if (header === null) throw new Error(`L1's node lacks the block ${hash}. Name a node of op-node's own L1`)
-    return header
-  }
-
-  async #l1HeadersAfter(origin: Hex, last: string): Promise<ReadonlyArray<Hex>> {
-    const first = Number((await this.#l1Header(origin)).number)
-    const headers: Array<Hex> = []
-    let header = await this.#l1Header(last)
-    while (Number(header.number) > first) {
-      headers.unshift(encodeHeader(header))
-      header = await this.#l1Header(header.parentHash)
-    }
-    return headers
   }
 }

@@ -28,5 +28,6 @@ export { connectToL1, type L1ConnectionOptions } from "./sequencer/L1Connection.
 export { makePriceSignals, type PriceSignalReader } from "./sequencer/PriceSignals.ts"
 export { followReverts, type RevertFollowerOptions } from "./sequencer/RevertFollower.ts"
 export { type ExecutedBlock, type Sequencer, type SequencerOptions, SequencerUnfit, startSequencer } from "./sequencer/Sequencer.ts"
+export { parseLargeJson } from "./sources/LargeJson.ts"
 export { startValidator, type ValidatorOptions } from "./validator/StartValidator.ts"
 export { readValidatorKey } from "./ValidatorKeyFile.ts"

@@ -21,7 +21,7 @@ export const copyExample = Effect.fnUntraced(function*(options: ExampleOptions) 
   const root = yield* temporaryFolder
   const folder = join(root, "examples", options.folder)
   for (const name of options.files) cpSync(join(packageRoot, "examples", options.folder, name), join(folder, name), { recursive: true })
-  for (const name of ["contracts", "node_modules"]) symlinkSync(join(packageRoot, name), join(root, name))
+  for (const name of ["contracts", "node_modules", "src"]) symlinkSync(join(packageRoot, name), join(root, name))
   const ports = yield* freePorts(options.ports.length)
   const changes: Readonly<Record<string, unknown>> = { ...options.changes, ...Object.fromEntries(options.ports.map((port, i) => [port, ports[i]])) }
   const changed = (name: string) =>
