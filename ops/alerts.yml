@@ -183,8 +183,8 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "The database does not work: its disk is full, or Postgres is down. The node sends nothing that it could not record first."
-          description: "Fix what the reason names. Nothing is lost, and the node goes on by itself."
+          summary: "The database does not work: its disk is full, or Postgres is down, read-only, or no longer the one that the host started with. The node sends nothing that it could not record first."
+          description: "Fix what the reason names, and the node goes on by itself. Do not delete the database: it has the record of what the node has sent. If you change Postgres' URL or certificate files, restart the hosts."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRowUnreadable
         expr: "lignum_condition{code=\"RowUnreadable\"} == 1"

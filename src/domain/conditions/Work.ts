@@ -156,10 +156,13 @@ export const workConditions = {
   DatabaseUnavailable: kind({
     severity: "blocking",
     after: "30 seconds",
-    meaning: "The database does not work: its disk is full, or Postgres is down. The node sends nothing that it could not record first.",
+    meaning: "The database does not work: its disk is full, or Postgres is down, read-only, or no longer the one that the host started with. " +
+      "The node sends nothing that it could not record first.",
     facts: { reason: Schema.String },
     message: ({ reason }) => `the database does not work: ${reason.replace(/\.$/, "")}`,
-    cure: () => "Fix what the reason names. Nothing is lost, and the node goes on by itself."
+    cure: () =>
+      "Fix what the reason names, and the node goes on by itself. Do not delete the database: it has the record of " +
+      "what the node has sent. If you change Postgres' URL or certificate files, restart the hosts."
   }),
   RowUnreadable: kind({
     severity: "warning",
