@@ -39,13 +39,12 @@ const asOf = (request: RpcRequest, block: number): RpcRequest => ({
 
 /** Turns an empty answer into a failure if the provider only lacks what another one has. */
 const weighEmpty = Effect.fnUntraced(function*(request: RpcRequest, upstream: Upstream, empty: Reply, full: Answer) {
-  const lacking = failure(`its answer to ${request.method} is empty`)
-  if (!isReceipt(request) || full._tag !== "Result") return lacking
+  if (!isReceipt(request) || full._tag !== "Result") return yield* upstream.explainEmpty(request)
   const receipt = { ...full.value as RpcPlace, transactionHash: String(paramsOf(request)[0]) }
   const isIncluded = yield* includes(upstream, receipt)
   if (isIncluded === undefined) return failure(`it does not have block ${Number(receipt.blockNumber)} yet`, "lag")
   // If its own block lacks the transaction, it contradicts the receipt.
-  return isIncluded ? lacking : empty
+  return isIncluded ? failure(`its answer to ${request.method} is empty`) : empty
 })
 
 /** A request that providers answered differently. */

@@ -30,6 +30,12 @@ export const includes = (upstream: Upstream, place: RpcPlace): Effect.Effect<boo
     return block?.transactions?.some((hash) => String(hash).toLowerCase() === place.transactionHash.toLowerCase())
   })
 
+/** The block of a receipt. Undefined for any other answer. */
+const blockOf = (answer: Answer): number | undefined => {
+  const { blockNumber }: Partial<RpcPlace> = Object(answer._tag === "Result" && answer.value)
+  return blockNumber === undefined ? undefined : Number(blockNumber)
+}
+
 /** Numbers the providers that have the same host. */
 const namesOf = (providers: ReadonlyArray<Provider>): ReadonlyArray<string> =>
   providers.map(({ name }, i) => {
@@ -91,7 +97,7 @@ export class Pool {
       const best = answers.find(({ reply }) => !isEmpty(reply)) ?? answers[0]
       for (const { upstream, reply } of heard.slice(failed.length)) {
         const isRefuted = isEmpty(reply) && !isEmpty(best!.reply) && request.method !== "eth_getTransactionByHash"
-        yield* upstream.record(request, isRefuted ? failure(`its answer to ${request.method} is empty`) : reply)
+        yield* upstream.record(request, isRefuted ? yield* upstream.explainEmpty(request, blockOf(best!.reply)) : reply)
       }
       return best ?? (yield* this.#unanswered(heard))
     })

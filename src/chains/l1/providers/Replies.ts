@@ -102,6 +102,12 @@ const stateMethods: Readonly<Record<string, number>> = {
   eth_getTransactionCount: 1
 }
 
+export const readsState = ({ method }: RpcRequest): boolean => method in stateMethods
+
+/** Whether a client has answered a request for state with nothing. Only for calls and code is `0x` a result. */
+export const lacksState = (request: RpcRequest, value: unknown): boolean =>
+  readsState(request) && (value === null || (value === "0x" && forms[request.method]?.(value) === false))
+
 /** The oldest and the newest block that a request names by number. */
 export const blocksOf = (request: RpcRequest): { readonly from: number; readonly to: number } | undefined => {
   const isRange = request.method === "eth_getLogs"
@@ -167,18 +173,18 @@ const causeOf = (request: RpcRequest, error: ProviderError, head: number | undef
   const { code, reason, status } = error
   const blocks = blocksOf(request)
   const { from = head ?? 0, to = 0 } = blocks ?? {}
-  const readsState = request.method in stateMethods
+  const isForState = readsState(request)
   const isOld = head !== undefined && from < head - recentBlocks
   // A plan without an archive forbids requests for old blocks.
-  if ((status === 402 || status === 403) && isOld && (readsState || Says.pruned.test(reason))) return "history"
+  if ((status === 402 || status === 403) && isOld && (isForState || Says.pruned.test(reason))) return "history"
   if (status !== undefined && status !== 400 && status !== 413) return "fault"
-  if (code !== undefined && readsState && head !== undefined && to > head) return "lag"
+  if (code !== undefined && isForState && head !== undefined && to > head) return "lag"
   // Behind a load balancer, the client that answers can be behind the one that has shown the head.
   const lacksNewest = Says.ahead.test(reason) || (!isOld && Says.unknownBlock.test(reason))
   if (blocks !== undefined && lacksNewest) return to >= (head ?? 0) - recentBlocks ? "lag" : "fault"
   if (blocks !== undefined && (code === 4_444 || Says.pruned.test(reason))) return "history"
   if (request.method === "eth_getLogs") return status === 413 || Says.tooLarge.test(reason) ? "size" : "fault"
-  return code === -32_000 && readsState && isOld ? "history" : "fault"
+  return code === -32_000 && isForState && isOld ? "history" : "fault"
 }
 
 /** @param head the number of the provider's newest block, as far as it is known */

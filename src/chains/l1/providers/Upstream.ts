@@ -4,12 +4,25 @@
 import { Clock, Duration, Effect, Option, Result } from "effect"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
+import { EmptyAnswers } from "./EmptyAnswers.ts"
 import { Health } from "./Health.ts"
 import { isTooSoon } from "./ErrorWords.ts"
 import { Pacer } from "./Pacer.ts"
 import type { Provider, RpcRequest } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
-import { blocksOf, checkResult, type Failure, failure, isEmpty, paramsOf, recentBlocks, type Reply, replyToError, type RpcBlock } from "./Replies.ts"
+import {
+  blocksOf,
+  checkResult,
+  type Failure,
+  failure,
+  isEmpty,
+  lacksState,
+  paramsOf,
+  recentBlocks,
+  type Reply,
+  replyToError,
+  type RpcBlock
+} from "./Replies.ts"
 
 /** What a provider must serve, and how fast. */
 export interface Expectations {
@@ -76,6 +89,7 @@ export class Upstream {
   otherChain: number | undefined
   readonly #provider: Provider
   readonly #expected: Expectations
+  readonly #empty = new EmptyAnswers()
   #identifiedAt = Number.NEGATIVE_INFINITY
   #height: number | undefined
   /** For each kind that fails, a request that can be repeated at any time. */
@@ -139,16 +153,21 @@ export class Upstream {
         onNone: () => Effect.succeed<Reply>(timedOut),
         onSome: Result.match({
           onFailure: (error) => Effect.succeed(replyToError(request, error, this.#height)),
-          onSuccess: (value) => checkResult(request, value)
+          onSuccess: (value) => lacksState(request, value) ? this.explainEmpty(request) : checkResult(request, value)
         })
       })),
       Effect.tap((reply) => Effect.sync(() => this.#noteHeight(request, reply)))
     )
   }
 
+  /** @param block the one that has the answer, if the request names none */
+  readonly explainEmpty = (request: RpcRequest, block?: number): Effect.Effect<Failure> =>
+    Effect.map(uptime, (now) => this.#empty.explain(request, { now, head: this.height, block }))
+
   /** Notes a reply in the provider's health. */
   readonly record = (request: RpcRequest, reply: Reply): Effect.Effect<void> => {
     if (reply._tag === "Failure" && reply.cause === "lag") return Effect.void
+    if (reply._tag !== "Failure") this.#empty.answered(request)
     this.hasTimedOut ||= reply === timedOut
     const probe = this.isOld(request) ? undefined : probeFor(request)
     if (reply._tag !== "Failure") this.#repeatable.delete(this.kindOf(request))

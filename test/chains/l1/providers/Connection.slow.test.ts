@@ -170,6 +170,58 @@ describe("a read", () => {
     }))
 })
 
+describe.each([["Besu", null], ["Erigon 2", "0x"]])("%s, which answers %s for state that it lacks,", (_client, empty) => {
+  const emptyFor = (lacks: (age: number) => boolean): Ask => Effect.fnUntraced(function*(request) {
+    const age = (yield* height) - (blocksOf(request)?.to ?? -Infinity)
+    const readsState = /call|getBalance|getTransactionCount/.test(request.method)
+    if (readsState && lacks(age)) return empty
+    return yield* request.method === "eth_call" ? Effect.succeed(hashOf(1)) : lagging(1)(request)
+  })
+  const sound = but("eth_call", () => Effect.succeed(hashOf(1)))
+  const at = (block: number) => [
+    { ...balance, params: [contract, toHex(block)] },
+    { method: "eth_call", params: [{ to: contract }, toHex(block)] }
+  ]
+
+  virtual("is waited for while it is a block behind, and is neither blamed nor passed over", () =>
+    Effect.gen(function*() {
+      const { alarms, all, any } = yield* scene(emptyFor((age) => age < 1), sound)
+      for (let slot = 0; slot < 30; slot++) {
+        const newest = yield* height
+        const reads = [...at(newest), receipt(newest), { ...latest, params: [toHex(newest), false] }]
+        for (const request of reads) assert.notStrictEqual(yield* any(request), empty)
+        for (const request of at(newest)) assert.notStrictEqual(yield* all(request), empty)
+        assert.isAbove(yield* height, newest, "both providers have confirmed it")
+      }
+      assert.deepStrictEqual([...alarms], [])
+    }))
+
+  virtual("is asked again if a load balancer has chosen a client that lags", () =>
+    Effect.gen(function*() {
+      let requests = 0
+      const { alarms, all } = yield* scene(sound, emptyFor(() => requests++ % 3 > 0))
+      for (let slot = 0; slot < 20; slot++) {
+        for (const request of [balance, ...at((yield* height) - 1)]) assert.notStrictEqual(yield* all(request), empty)
+        yield* pass(12)
+      }
+      assert.deepStrictEqual([...alarms], [])
+    }))
+
+  virtual("is reported if it lacks the state of blocks that it has", () =>
+    Effect.gen(function*() {
+      const { alarms, all } = yield* scene(sound, emptyFor(() => true))
+      for (let slot = 0; slot < 20; slot++) yield* Effect.andThen(pass(12), Effect.ignore(all(at(yield* height)[0])))
+      assert.deepStrictEqual([...alarms.keys()], ["2"])
+      yield* all(at(yield* height)[0])
+    }))
+
+  virtual("has pruned an old block's state, which waiting does not bring back", () =>
+    Effect.gen(function*() {
+      const { any } = yield* scene(emptyFor((age) => age > 128))
+      assert.strictEqual((yield* Effect.flip(any(at(5)[0])))._tag, "HistoryMissing")
+    }))
+})
+
 describe("old logs", () => {
   const horizon = (request: RpcRequest) => (blocksOf(request)?.from ?? 0) < 200
   const refusesOld = but("eth_getLogs", (request) => horizon(request) ? refuses("pruned history unavailable", 4_444) : chain(request))
