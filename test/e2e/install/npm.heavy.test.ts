@@ -84,7 +84,7 @@ describe("an install", () => {
     it("from a tarball settles an update, which the manual's program reads, and rehearses a fresh anvil", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From a tarball")), versionOf(commit))
-      await expectLockedVersions(shell)
+      await expectLockedVersions(shell, isLongForm)
       await shell.run(`cat > settled.mts <<'END'\n${libraryPrograms().at(-1)}END
         '${tsc}' --strict --module nodenext --skipLibCheck --types node --checkers 1 settled.mts`)
       // npx would take the bundled Node.
@@ -124,7 +124,7 @@ describe("an install", () => {
     it("from git settles an update", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("From git").replace("REPOSITORY", `file://${clone}`)), versionOf(commit))
-      await expectLockedVersions(shell)
+      await expectLockedVersions(shell, isLongForm)
       await shell.run("npx anvil --version && npx node --version | grep ^v24")
       await expectSettlement(shell, "npx lignum")
     })
@@ -132,7 +132,7 @@ describe("an install", () => {
     it("for the whole machine settles an update", async () => {
       const shell = newShell()
       assert.strictEqual(await shell.run(commandsOf("For the whole machine")), versionOf(commit))
-      await expectLockedVersions(shell)
+      await expectLockedVersions(shell, isLongForm)
       await expectSettlement(shell, "lignum")
     })
 
@@ -148,7 +148,7 @@ describe("an install", () => {
       if (!isRecentNode(node)) return expectRefusal(install, /lignum needs Node 22\.19 or newer/)
 
       assert.strictEqual(await shell.run(install), versionOf(commit))
-      await expectLockedVersions(shell)
+      await expectLockedVersions(shell, isLongForm)
       await shell.run(`node --input-type=module --eval 'import "lignum/domain"; import "lignum/prover"; import "lignum/rollup"'`)
       await expectRefusal("npx lignum devnet --until-updates 1", /anvil was not found.*--omit=optional/)
       await expectRefusal("npx lignum devnet --proof-system ultrahonk --development-crs", /--omit=optional/)

@@ -7,6 +7,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } 
 import { delimiter, join } from "node:path"
 import lock from "../../../package-lock.json" with { type: "json" }
 import manifest from "../../../package.json" with { type: "json" }
+import { pinsOf } from "../../../packaging/pins.ts"
 import { DevnetReport, isSound } from "../../../src/devnet/Report.ts"
 import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
 
@@ -82,17 +83,33 @@ export const packClone = async (clone) => {
 /** What `lignum --version` prints for a commit. */
 export const versionOf = (commit) => `lignum v${manifest.version} (commit ${commit.slice(0, 12)})`
 
-/** Compares the packages on the disk, below a shell's folder, with those of the lock file. */
-export const expectLockedVersions = async (shell) => {
+/** The packages that a registry's new release may bring: those that cannot be pinned, and all that these need. */
+const floatingAmong = (untested) => {
+  const names = new Set(pinsOf(lock.packages).unpinned.map((each) => each.slice(0, each.lastIndexOf("@"))))
+  for (const name of names) {
+    const needed = untested.filter((each) => each.name === name).flatMap(({ dependencies = {} }) => Object.keys(dependencies))
+    for (const each of needed) names.add(each)
+  }
+  return names
+}
+
+/**
+ * Compares the packages on the disk, below a shell's folder, with those of the lock file.
+ *
+ * @param isStrict whether a new release of a package that cannot be pinned fails, too
+ */
+export const expectLockedVersions = async (shell, isStrict) => {
   const release = (folder, { version }) => `${folder.split("node_modules/").at(-1)}@${version}`
   const locked = Object.entries(lock.packages).map(([folder, entry]) => release(folder, entry))
   const pattern = ".*/node_modules/(@[^/]+/)?[^/]+/package.json"
   const found = await shell.run(`find "$PWD" -regextype posix-extended -regex '${pattern}' -printf '%h\\0'`)
   const installed = found.split("\0").slice(0, -1)
-    .map((folder) => release(folder, JSON.parse(readFileSync(join(folder, "package.json"), "utf8"))))
+    .map((folder) => ({ ...JSON.parse(readFileSync(join(folder, "package.json"), "utf8")), folder }))
   assert.isAbove(installed.length, Object.keys(manifest.dependencies).length)
-  const untested = installed.filter((each) => !locked.includes(each) && !each.startsWith("lignum@"))
-  assert.deepStrictEqual(untested, [], "users get other versions: run `npm update NAME`, and then `npm run pin`")
+  const untested = installed.filter((each) => !locked.includes(release(each.folder, each)) && each.name !== "lignum")
+  const excused = isStrict ? new Set() : floatingAmong(untested)
+  const unexpected = untested.filter(({ name }) => !excused.has(name)).map((each) => release(each.folder, each))
+  assert.deepStrictEqual(unexpected, [], "users get other versions: run `npm update NAME`, and then `npm run pin`")
 }
 
 export const smallDevnet = "devnet --operators 1 --workers 1 --blocks-per-update 2 --json"
