@@ -11,15 +11,16 @@ export const hasRevision = (revision: string): boolean => {
   return has
 }
 
-/** The source of an earlier revision, with this checkout's packages. */
-export const checkoutOf = (revision: string) =>
+/** The source of an earlier revision, with this checkout's packages, or with those of its own lock file. */
+export const checkoutOf = (revision: string, packages: "present" | "locked" = "present") =>
   Effect.acquireRelease(
     Effect.sync(() => {
       mkdirSync(buildFolder, { recursive: true })
       const folder = mkdtempSync(join(buildFolder, `${revision}-`))
       execFileSync("git", ["archive", "--output", join(folder, "source.tar"), revision], { cwd: packageRoot })
       execFileSync("tar", ["-xf", "source.tar"], { cwd: folder })
-      symlinkSync(join(packageRoot, "node_modules"), join(folder, "node_modules"))
+      if (packages === "locked") execFileSync("npm", ["ci", "--silent"], { cwd: folder })
+      else symlinkSync(join(packageRoot, "node_modules"), join(folder, "node_modules"))
       return folder
     }),
     (folder) => Effect.sync(() => rmSync(folder, { recursive: true }))

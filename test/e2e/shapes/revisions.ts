@@ -1,0 +1,41 @@
+/** A node of an earlier revision and a node of this one work for the same rollup. */
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { startRig } from "../../../bench/rig/Rig.ts"
+import { devnetKeysDirectory } from "../../../src/proofs/keys/CircuitManifest.ts"
+import { payments } from "./payments.ts"
+
+const blocks = 8
+
+/** They share a Groth16 rollup, and neither lowers the other's score. */
+export const expectSharing = Effect.fnUntraced(function*(checkout: string) {
+  const { contentOf, rollup } = payments(blocks)
+  const rig = yield* startRig({ prover: devnetKeysDirectory, rollup })
+  // On a busy machine, the usual patience ends before the last proof, and a node sends a smaller update.
+  const config = { settling: { profitableOnly: false, patience: "15 minutes" } }
+  const nodes = [...yield* rig.startNodes(1, { config, checkout }), ...yield* rig.startNodes(1, { config })]
+  yield* rig.until("both run", Effect.sync(() => nodes.every(({ log }) => log.some(({ code }) => code === "NodeRunning"))))
+  const peersOfEach = Effect.forEach(nodes, ({ state }) => Effect.map(state, ({ peers }) => peers?.connected ?? []))
+  yield* rig.until("they are connected", Effect.map(peersOfEach, (all) => all.every(({ length }) => length === 1)))
+
+  yield* rig.addBlocks(blocks, contentOf)
+  // Scores recover with time, so they are read all along.
+  const scores: Array<number> = []
+  yield* rig.until(
+    "L1 has all blocks",
+    Effect.gen(function*() {
+      for (const peers of yield* peersOfEach) {
+        assert.lengthOf(peers, 1)
+        scores.push(peers[0].score)
+      }
+      return (yield* rig.tip) === blocks
+    }),
+    "15 minutes"
+  )
+
+  assert.isAtLeast(Math.min(...scores), 0)
+  // One update has the proofs of both, so its submitter verified and used the other's.
+  assert.lengthOf(yield* rig.updates, 1)
+  const paid = (yield* rig.credits).filter(({ amount, kind }) => kind === "leaf" && amount > 0n)
+  assert.sameMembers([...new Set(paid.map(({ account }) => account))], nodes.map(({ account }) => account))
+})
