@@ -225,9 +225,13 @@ export const validatingConditions = {
     severity: "blocking",
     after: "3 minutes",
     meaning: "The poster gets no checkpoint registered, although the chain is not idle. The message says what it waits for.",
-    facts: { waitsFor: Schema.String },
+    facts: { waitsFor: Schema.String, needsBlock: Schema.optional(Schema.Boolean) },
     message: ({ waitsFor }) => `a checkpoint is overdue: the poster waits for ${waitsFor}`,
-    cure: () => "Check the party that the message names. The poster goes on by itself."
+    cure: ({ needsBlock }) =>
+      needsBlock
+        ? "Send a transaction on the chain, and another one if this alarm stays. A later batch then gets the checkpoint."
+        : "Check the party that the message names. The poster goes on by itself.",
+    usualCure: "Check the party that the message names. If the poster waits for a further block, send a transaction on the chain."
   }),
   ChainIdle: kind({
     severity: "warning",

@@ -102,6 +102,8 @@ export interface Facts extends LedgerFacts {
   readonly now: number
   readonly pace: Pace
   readonly hasNewTerms: boolean
+  /** Whether the batch in work must stay open, because a cut of an earlier one stands (`Pause.ts`). */
+  readonly isKeptBack: boolean
   /** The last stored batch at which the terms change, or 0. A checkpoint may have kept it under the earlier terms. */
   readonly lastChange: number
   /** The number of L1's reverts, whether the last one is final, and whether no checkpoint has followed it. */
@@ -129,7 +131,7 @@ export type Step =
   | { readonly _tag: "Look"; readonly compare: Batch | undefined }
   | { readonly _tag: "Read"; readonly after: Pick<SourceBlock, "hash" | "height"> }
   | { readonly _tag: "Behind"; readonly reason: string }
-  /** The batch in work has all final blocks. */
+  /** The batch in work has all final blocks, or is kept back. */
   | { readonly _tag: "Wait" }
 
 export interface Decision {
@@ -200,7 +202,7 @@ const computeAgain = (state: Making, facts: Facts): Decision => {
 const possibleCut = ({ noCut, node, work }: Making, { now, standing, unmatched }: Facts): Step | undefined => {
   if (unmatched === undefined || work._tag === "Restarting") return undefined
   if (unmatched.id === noCut?.id && now < noCut.at + times.cut) return undefined
-  const isLeftOpen = work._tag === "Filling" && work.open?.last.height === node.finalHeight &&
+  const isLeftOpen = work._tag === "Filling" && (work.open?.last.height ?? -1) >= node.finalHeight &&
     unmatched.number === parentNumber(work) + 1
   const isOther = unmatched.number === standing.contradicted
   return isOther || (isLeftOpen && unmatched.number > standing.newest.header.number)
@@ -239,9 +241,10 @@ const atChainsEnd = ({ finalHeight }: NodeNotes, { head, standing: { newest } }:
 
 const workOn = ({ node, work }: Making, facts: Facts): Step => {
   if (work._tag === "Restarting") return { _tag: "Restart", anchor: work.anchor, height: work.height, isNew: false }
-  if (work._tag === "Complete") return { _tag: "Close", parent: work.parent, open: work.open }
+  if (work._tag === "Complete" && !facts.isKeptBack) return { _tag: "Close", parent: work.parent, open: work.open }
   const { open, parent } = work
   if (facts.now >= node.comparedAt + times.comparison) return { _tag: "Look", compare: parent }
+  if (work._tag === "Complete") return { _tag: "Wait" }
   const after = open?.last ?? { hash: parent.header.transactionsRoot, height: parent.height }
   if (after.height < node.finalHeight) return { _tag: "Read", after }
   return node.isFresh ? atChainsEnd(node, facts) : { _tag: "Look", compare: undefined }

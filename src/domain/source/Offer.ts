@@ -36,7 +36,9 @@ export const Offer = Schema.Struct({
   newest: Schema.optionalKey(Schema.Int),
   /** The height of its node's newest final block. */
   finalHeight: Schema.optionalKey(Height),
-  /** A cut after the head that it has signed. */
+  /** Set if final blocks have waited too long for a multiple of the interval. */
+  isOverdue: Schema.optionalKey(Schema.Boolean),
+  /** A cut after the head that it has signed, and has not abandoned. */
   signedCut: Schema.optionalKey(Cut),
   /** The numbers after the head for which it has signed a batch that its chain has dropped (`Detour.ts`). */
   taken: Schema.optionalKey(Schema.Array(Schema.Int).check(Schema.isMaxLength(mostTaken))),

@@ -8,6 +8,10 @@
  * A cut that no validator has signed is dropped when the chain goes on. A signed one cannot simply be dropped. If two
  * of four have signed batch 7 up to block 50, and block 51 is the chain's last, then no quorum can sign a batch 7 up to
  * block 51, and no batch 8 will come. So all four stand by the cut at block 50, and block 51 becomes batch 8.
+ *
+ * But a cut gives all later batches other numbers and hashes, which voids their proofs. So no later batch may exist
+ * while a cut stands. Had the chain gone on until batch 8 was complete, the validators would keep that batch back for a
+ * while. Then they would abandon the cut for good, close batch 8, and leave the number 7 out (`Detour.ts`).
  */
 import { Array, Duration, Order } from "effect"
 import { quorumOf } from "../QuorumCertificate.ts"
@@ -36,6 +40,21 @@ export const pausedAfter = ({ blockTime }: PlannedPace): number => Math.max(Dura
 
 /** How long a signed cut stands although the chain goes on, so that its certificate can reach L1. */
 export const cutStandsFor = 120_000
+
+export interface Progress {
+  /** The number of the validator's newest closed batch. */
+  readonly closed: number
+  /** For how long the next batch has had a final block. Undefined if it has none. */
+  readonly openFor: number | undefined
+  /** The newest batch of any other validator. Provers may have proven it. */
+  readonly newestElsewhere: number
+}
+
+/** The lowest number of a cut that can still stand. It follows from the stored batches, so a restart revives no cut. */
+export const lowestCut = ({ closed, newestElsewhere, openFor }: Progress): number => {
+  const isSuperseded = openFor !== undefined && (openFor >= cutStandsFor || newestElsewhere > closed)
+  return isSuperseded ? closed + 1 : closed
+}
 
 /** The time at which the node first showed a final height. */
 export interface Arrival {
@@ -74,12 +93,10 @@ export interface CutFacts {
   readonly own: Position
   /** The other validators that answer, work, and see the same newest checkpoint on L1. */
   readonly others: ReadonlyArray<Position>
-  /** The number of the batch with the last final block, whether that batch is open or closed. */
-  readonly last: number
+  /** By {@link lowestCut}. */
+  readonly lowest: number
   /** The cut of the open batch, if blocks are overdue and the chain has paused. */
   readonly due: Cut | undefined
-  /** Whether a cut was due within {@link cutStandsFor}. */
-  readonly wasDue: boolean
 }
 
 const bySigners = Order.combine(
@@ -91,10 +108,9 @@ const bySigners = Order.combine(
  * The cut that a validator stands by. One faulty validator can neither bring a cut about nor prevent one, while the
  * others work: it takes so many that they leave no quorum.
  */
-export const chooseCut = ({ due, last, others, own, seats, wasDue }: CutFacts): Cut | undefined => {
+export const chooseCut = ({ due, lowest, others, own, seats }: CutFacts): Cut | undefined => {
   const all = [own, ...others]
-  // With a later batch, a quorum can leave the signed number out (`Detour.ts`).
-  const signed = all.flatMap(({ signedCut }) => signedCut && (wasDue || signedCut.number >= last) ? [signedCut] : [])
+  const signed = all.flatMap(({ signedCut }) => signedCut && signedCut.number >= lowest ? [signedCut] : [])
   if (signed.length > 0 && all.length - signed.length < quorumOf(seats)) {
     const alike = Map.groupBy(signed, ({ height, number }) => `${number} ${height}`)
     return Array.sort(alike.values(), bySigners)[0]![0]

@@ -14,6 +14,8 @@ export interface Wait {
   readonly text: string
   /** Whether all is well, and the chain just has nothing new. */
   readonly isIdle: boolean
+  /** Whether blocks wait, and only a further block can end that. */
+  readonly needsBlock?: boolean
   /** The planned milliseconds between two checkpoints, if they can change. */
   readonly interval?: number
 }
@@ -24,6 +26,7 @@ export interface LastAnswer {
   readonly checkpoints?: ReadonlyArray<Checkpoint> | undefined
   /** The number of its newest batch, if it tells that. */
   readonly newest?: number | undefined
+  readonly isOverdue?: boolean | undefined
   readonly fault?: string | undefined
 }
 
@@ -46,9 +49,12 @@ export const quorumWait = (answers: ReadonlyArray<LastAnswer>, head: number, che
   const quorum = quorumOf(answers.length)
   const due = checkpointInterval * (Math.floor(head / checkpointInterval) + 1)
   const sound = answers.filter(({ checkpoints, fault }) => checkpoints !== undefined && fault === undefined)
+  const silent = sound.filter(({ checkpoints }) => !checkpoints?.length)
+  // L1 refuses a reverted checkpoint, and a validator a second batch with one number (CP-6).
+  const barred = silent.filter(({ isOverdue, newest = 0 }) => newest >= (isOverdue ? head + 1 : due))
+  const needsBlock = barred.length > answers.length - quorum
   // One validator with a due batch may be the only one whose node still follows the chain.
-  const isIdle = sound.length >= quorum &&
-    sound.every(({ checkpoints, newest = 0 }) => !checkpoints?.length && newest < due)
+  const isIdle = sound.length >= quorum && silent.length === sound.length && barred.length === 0
   const groups = [...Map.groupBy(answers, answerText)].map(([text, alike]) =>
     `Validator${alike.length > 1 ? "s" : ""} ${list.format(alike.map(({ name }) => name))}: ${text}`
   )
@@ -56,6 +62,8 @@ export const quorumWait = (answers: ReadonlyArray<LastAnswer>, head: number, che
   const hint = firsts.size > 1 ? ["The offers differ: compare the validators' join.json, terms.json, versions and nodes"] : []
   const goal = isIdle
     ? `the chain to complete batch ${due}`
+    : needsBlock
+    ? "a further block of the chain, because its last batch can get no checkpoint"
     : `a quorum of ${quorum} to sign the same checkpoint after batch ${head}`
-  return { isIdle, text: [goal, ...groups, ...hint].join(". ") }
+  return { isIdle, needsBlock, text: [goal, ...groups, ...hint].join(". ") }
 }

@@ -25,7 +25,7 @@ import type { CutReader } from "./CutReader.ts"
 import type { FinalSignal } from "./FinalSignal.ts"
 import type { L1Follower } from "./L1Follower.ts"
 import { LedgerReader, type ReaderParts } from "./LedgerReader.ts"
-import { compareWithNode, firstDropped } from "./NodeCheck.ts"
+import { compareBlock, compareWithNode, firstDropped } from "./NodeCheck.ts"
 import { keptBatches } from "./PeerCopy.ts"
 import { batchUnit, rangeText } from "../../domain/BatchWords.ts"
 
@@ -43,6 +43,8 @@ export interface MakerParts extends ReaderParts {
   readonly cuts: CutReader
   readonly follower: L1Follower
   readonly restart: Restart | undefined
+  /** Whether a complete batch must stay open. */
+  readonly keepsBack: (batch: number, rollup: Rollup) => Effect.Effect<boolean, StoreFault>
   /** Tries to copy the batches up to L1's head from other validators, or else to learn where they end. */
   readonly copyFromPeers: (rollup: Rollup) => Effect.Effect<void, StoreFault>
 }
@@ -126,7 +128,8 @@ export class BatchMaker {
   })
 
   readonly #facts = Effect.fnUntraced(function*(this: BatchMaker): Doing<Making.Facts, StoreFault> {
-    const { follower, rules, store, terms } = this.#parts
+    const { follower, keepsBack, rules, store, terms } = this.#parts
+    const { work } = this.#state
     const rollup = yield* follower.present
     const newest = store.standing.newest.header.number
     return {
@@ -134,6 +137,7 @@ export class BatchMaker {
       now: yield* uptime,
       pace: rules,
       hasNewTerms: terms.changes.length > store.changes.length,
+      isKeptBack: work._tag === "Complete" && (yield* keepsBack(Making.parentNumber(work) + 1, rollup)),
       lastChange: Math.max(0, ...store.changes.map(({ fromBatch }) => fromBatch).filter((batch) => batch <= newest)),
       generation: rollup.generation,
       isRevertFinal: follower.finalGeneration >= rollup.generation,
@@ -258,8 +262,19 @@ export class BatchMaker {
     const unconfirmed = Math.max(store.standing.confirmed.header.number + 1, restartedAt(store.standing))
     const dropped = verdict === "not yet" ? yield* firstDropped(source, store, unconfirmed) : undefined
     if (dropped !== undefined) return yield* forked(`it has other blocks than batch ${dropped}`)
+    if (compare !== undefined) yield* this.#checkOpenBlocks(final)
     const agrees = verdict === "same" && Making.isAtNewest(this.#state, store.standing)
     this.#state = Making.afterLook(this.#state, final, verdict && { at: yield* uptime, agrees })
+  })
+
+  /** A further block would show that the chain has dropped blocks of the open batch, but none may come. */
+  readonly #checkOpenBlocks = Effect.fnUntraced(function*(this: BatchMaker, final: number): Doing {
+    const { work } = this.#state
+    if (work._tag === "Restarting" || work.open === undefined) return
+    if (work._tag === "Filling" && final > work.open.last.height) return
+    if ((yield* compareBlock(this.#parts.source, final, work.open.last)) !== "other") return
+    this.#blocks.forget()
+    this.#state = Making.goOnFrom(this.#state, work.parent)
   })
 
   readonly #read = Effect.fnUntraced(function*(this: BatchMaker, { after }: StepOf<"Read">): Doing {

@@ -3,7 +3,7 @@
  */
 import { Effect } from "effect"
 import type { Batch } from "../../domain/source/Batch.ts"
-import { inSeconds } from "../../domain/source/SourceChain.ts"
+import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
 import { isGone, type Source, type SourceFault } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 
@@ -11,19 +11,24 @@ import type { BatchStore, StoreFault } from "./BatchStore.ts"
 export type Verdict = "same" | "other" | "not yet" | "no longer"
 
 /** @param final the height of the node's newest final block */
-export const compareWithNode = (
+export const compareBlock = (
   source: Source,
   final: number,
-  { header, height }: Batch
+  { hash, height, stateRoot, timestamp }: Pick<SourceBlock, "hash" | "height" | "stateRoot" | "timestamp">
 ): Effect.Effect<Verdict, SourceFault> =>
   (source.header ?? source.block)(Math.min(height, final)).pipe(
     Effect.map((block): Verdict => {
       // A lower block with a later time is of another chain, which may need months to reach the old height.
-      if (height > final) return inSeconds(block).timestamp > header.timestamp ? "other" : "not yet"
-      return block.hash === header.transactionsRoot && block.stateRoot === header.stateRoot ? "same" : "other"
+      if (height > final) return inSeconds(block).timestamp > timestamp ? "other" : "not yet"
+      return block.hash === hash && block.stateRoot === stateRoot ? "same" : "other"
     }),
     Effect.catchIf(isGone, () => Effect.succeed<Verdict>(height > final ? "not yet" : "no longer"))
   )
+
+export const compareWithNode = (source: Source, final: number, batch: Batch): Effect.Effect<Verdict, SourceFault> => {
+  const { stateRoot, timestamp, transactionsRoot: hash } = batch.header
+  return compareBlock(source, final, { hash, height: batch.height, stateRoot, timestamp })
+}
 
 /** The first batch from a number on that the node contradicts. A block's hash covers all before it, so this bisects. */
 export const firstDropped = Effect.fnUntraced(function*(

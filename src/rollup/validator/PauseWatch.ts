@@ -40,6 +40,8 @@ export interface Extras {
   readonly isOverdue: boolean
   /** It stands in the place of all stored batches from its number on. */
   readonly cut: Batch | undefined
+  /** Whether the cut is from before the validator's start. The others may have abandoned it meanwhile. */
+  readonly isInDoubt: boolean
   readonly position: Pause.Position
 }
 
@@ -51,8 +53,11 @@ const cutOf = ({ header: { number }, height }: Batch): Cut => ({ number, height 
 export class PauseWatch {
   readonly #parts: PauseParts
   #arrivals: ReadonlyArray<Pause.Arrival> = []
-  /** When a cut was due last. The validator may have signed one just before its start. */
+  /** When a cut was due last. Others may have signed one just before this validator's start. */
   #dueAt: number | undefined
+  /** The newest batch that was open, and since when. */
+  #opened: { readonly number: number; readonly at: number } | undefined
+  #newestElsewhere = 0
   /** Undefined until the first look. `overdueAfter` is the checkpoint after which blocks were overdue. */
   #decided: { readonly cut: Batch | undefined; readonly overdueAfter?: number | undefined } | undefined
   #computed: { readonly batch: Batch; readonly at: number } | undefined
@@ -63,12 +68,19 @@ export class PauseWatch {
 
   /** Asks neither the node nor other validators. */
   readonly extras = Effect.fnUntraced(function*(this: PauseWatch, rollup: Rollup): Effect.fn.Return<Extras, StoreFault> {
-    const signed = yield* this.#signedCut(rollup)
+    const lowest = yield* this.#lowestCut()
+    const signed = yield* this.#signedCut(rollup, lowest)
     const cut = this.#decided === undefined ? signed : this.#decided.cut
     const isOverdue = this.#decided?.overdueAfter === headOf(rollup).number
     const position = { finalHeight: this.#parts.maker.finalHeight, ...signed && { signedCut: cutOf(signed) } }
-    return { isOverdue, position, cut: cut && (yield* this.#fits(cut, rollup)) ? cut : undefined }
+    const stands = cut !== undefined && cut.header.number >= lowest && (yield* this.#fits(cut, rollup))
+    return { isOverdue, position, cut: stands ? cut : undefined, isInDoubt: stands && this.#decided === undefined }
   })
+
+  /** Whether a batch must stay open, because the checkpoint of an offered cut would replace it. */
+  keepsBack(batch: number, rollup: Rollup): Effect.Effect<boolean, StoreFault> {
+    return Effect.map(this.extras(rollup), ({ cut }) => cut !== undefined && cut.header.number < batch)
+  }
 
   run(): Effect.Effect<never, StoreFault, HttpClient.HttpClient> {
     return Effect.forever(Effect.delay(Effect.suspend(() => this.#look()), times.look))
@@ -94,9 +106,9 @@ export class PauseWatch {
     const last = newest.header.number + (isOpen ? 1 : 0)
     const due = isOverdue && isPaused && isOpen ? { number: last, height: final } : undefined
     if (due !== undefined || this.#dueAt === undefined) this.#dueAt = now
-    const wasDue = now < this.#dueAt + Pause.cutStandsFor
-    const mayCut = closesBatches && last > head && (isPaused || wasDue)
-    const chosen = mayCut ? yield* this.#choose(rollup, { due, last, wasDue }) : undefined
+    const mayBeSigned = now < this.#dueAt + Pause.cutStandsFor || this.#decided?.cut !== undefined
+    const mayCut = closesBatches && last > head && (isPaused || mayBeSigned)
+    const chosen = mayCut ? yield* this.#choose(rollup, due) : undefined
     // A node that fails for a moment withdraws nothing, and the batch maker reports it.
     const cut = chosen && (yield* Effect.orElseSucceed(this.#compute(chosen, rollup), () => this.#decided?.cut))
     this.#decided = { cut, overdueAfter: isOverdue ? head : undefined }
@@ -105,7 +117,7 @@ export class PauseWatch {
   readonly #choose = Effect.fnUntraced(function*(
     this: PauseWatch,
     rollup: Rollup,
-    facts: Pick<Pause.CutFacts, "due" | "last" | "wasDue">
+    due: Cut | undefined
   ): Step<Cut | undefined> {
     const { peers, publicKey } = this.#parts
     const keys: ReadonlyArray<string> = rollup.validators.at(-1)!.publicKeys
@@ -114,9 +126,21 @@ export class PauseWatch {
       return isOther && offer.head === headOf(rollup).id && offer.trouble === undefined
     })
     const others = Array.dedupeWith(working, (one, other) => one.publicKey === other.publicKey)
+    this.#newestElsewhere = Math.max(0, ...others.map(({ newest = 0 }) => newest))
     const { position: own } = yield* this.extras(rollup)
-    return Pause.chooseCut({ ...facts, others, own, seats: keys.length })
+    return Pause.chooseCut({ due, lowest: yield* this.#lowestCut(), others, own, seats: keys.length })
   })
+
+  #lowestCut(): Effect.Effect<number> {
+    return Effect.map(uptime, (now) => {
+      const { maker, store } = this.#parts
+      const { header: { number: closed }, height } = store.standing.newest
+      const isOpen = maker.finalHeight > height
+      if (isOpen && this.#opened?.number !== closed + 1) this.#opened = { number: closed + 1, at: now }
+      const openFor = isOpen ? now - this.#opened!.at : undefined
+      return Pause.lowestCut({ closed, openFor, newestElsewhere: this.#newestElsewhere })
+    })
+  }
 
   readonly #compute = Effect.fnUntraced(function*(
     this: PauseWatch,
@@ -126,7 +150,9 @@ export class PauseWatch {
     const now = yield* uptime
     const known = this.#computed
     const isSame = known?.batch.header.number === cut.number && known.batch.height === cut.height
-    if (isSame && now < known.at + times.compute && (yield* this.#fits(known.batch, rollup))) return known.batch
+    const isFresh = isSame && now < known.at + times.compute && (yield* this.#fits(known.batch, rollup))
+    // The chain may have dropped its last block.
+    if (isFresh && (yield* Effect.isSuccess(this.#parts.maker.confirm(known.batch)))) return known.batch
     const batch = yield* this.#parts.cuts.at(cut)
     this.#computed = batch && { batch, at: now }
     if (batch !== undefined && !isSame) {
@@ -141,14 +167,15 @@ export class PauseWatch {
     return Effect.map(this.#parts.store.at(number - 1), ([parent]) => parent?.header.hash === parentHash)
   }
 
-  /** The newest cut that the signing record binds this validator to. */
+  /** The newest cut that the signing record binds this validator to, unless it is abandoned. */
   readonly #signedCut = Effect.fnUntraced(function*(
     this: PauseWatch,
-    rollup: Rollup
+    rollup: Rollup,
+    lowest: number
   ): Effect.fn.Return<Batch | undefined, StoreFault> {
     const { follower, protection, store } = this.#parts
     const head = headOf(rollup)
-    for (const cut of yield* store.cutsAsideAfter(head.number)) {
+    for (const cut of yield* store.cutsAsideAfter(Math.max(head.number, lowest - 1))) {
       if ((yield* protection.isBoundTo(head, cut, follower.finalGeneration)) && (yield* this.#fits(cut, rollup))) return cut
     }
     return undefined

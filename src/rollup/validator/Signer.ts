@@ -182,13 +182,15 @@ export class Signer {
     const batches = signable(store, extras)
     const nothing: Offer = { publicKey, head: headOf(rollup).id, newest: batches.newest, checkpoints: [] }
     if (!maker.isInStepWith(rollup) || !protection.isComplete) return { batches, rollup, round, offer: nothing }
+    if (extras.isInDoubt) return { batches, rollup, round, offer: { ...nothing, ...extras.position } }
 
     const inputs = [store.standing, round.blocked, follower.finalGeneration, extras.isOverdue, extras.cut?.header.hash]
     if (!round.offered?.inputs.every((input, i) => input === inputs[i])) {
       const taken = yield* protection.takenAfter(headOf(rollup), follower.finalGeneration, batches)
       const all = yield* this.#checkpointsAfter(rollup, round.blocked, batches)
       const checkpoints = all.filter(({ number }) => !taken.includes(number))
-      round.offered = { inputs, offer: { ...nothing, checkpoints, ...taken.length > 0 && { taken } } }
+      const overdue = extras.isOverdue && { isOverdue: true }
+      round.offered = { inputs, offer: { ...nothing, checkpoints, ...overdue, ...taken.length > 0 && { taken } } }
     }
     return { batches, rollup, round, offer: { ...round.offered.offer, ...extras.position } }
   }).pipe(Effect.uninterruptible, this.#offering.withPermit)

@@ -147,7 +147,7 @@ const make = Effect.fnUntraced(function*(
   const finalSignal = new FinalSignal(signal, join.rollup.parameters, signalDelay)
   const cuts = new CutReader({ rules: pace, source, store, signal: finalSignal })
   const history = closeOnPause ? new OldCheckpoints({ l1, store, genesis: join.genesis }) : undefined
-  const maker = new BatchMaker({
+  const maker: BatchMaker = new BatchMaker({
     rules: pace,
     terms,
     source,
@@ -158,6 +158,7 @@ const make = Effect.fnUntraced(function*(
     closeOnPause,
     cuts,
     signal: finalSignal,
+    keepsBack: (batch, rollup) => pause?.keepsBack(batch, rollup) ?? Effect.succeed(false),
     copyFromPeers: (rollup) => {
       return Effect.andThen(withHttp(copyFromPeers({ peers, source, store }, rollup)), history?.fetch(rollup) ?? Effect.void)
     }

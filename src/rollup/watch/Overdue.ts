@@ -90,8 +90,10 @@ const stopsBlocks = (condition: Condition, { stage }: Oldest): boolean => {
   return stage === "checkpointed" && (condition._tag === "FundRunningOut" || condition._tag === "FeesUnpaid")
 }
 
+const wasReverted = ({ standing }: Reading): boolean => standing.reverts > 0 && standing.floor === standing.tip
+
 function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest): Generator<Cause> {
-  const { events, l1: { baseFeeWei }, standing } = reading
+  const { events, l1: { baseFeeWei } } = reading
   for (const condition of found.filter((each) => stopsBlocks(each, oldest))) {
     yield { text: explainCondition(condition), cure: `The team must pay. ${cureOf(condition)}` }
   }
@@ -105,7 +107,7 @@ function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest
   for (const early of found.filter(({ _tag }) => _tag === "EarlyRevert")) {
     yield { text: "the governor has announced its revert", cure: cureOf(early) }
   }
-  if (standing.reverts > 0 && standing.floor === standing.tip) {
+  if (wasReverted(reading)) {
     yield {
       text: "L1 has already reverted a checkpoint of it, which no prover had proven",
       cure: `If the provers fail at it, the team must follow ${unprovable}.`
@@ -124,12 +126,23 @@ function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest
   }
 }
 
-function* pauseCauses({ config, keepsBatchOpen, summary }: Evidence, { stage }: Oldest): Generator<Cause> {
-  if (!keepsBatchOpen || stage !== "unbatched" || (summary.progress.quietFor ?? 0) < pausedAfter(config)) return
-  yield {
-    text: "the chain has paused, and this rollup closes a batch only when a later block comes",
-    cure: "The team must send a transaction on the chain, or set `source.closeOnPause` as \"When the chain pauses\" in " +
-      "docs/rollup/sources.md says."
+/** The last blocks of a quiet chain do not always get a checkpoint (CP-6). */
+const mayNeedBlock = ({ config, summary }: Evidence, { stage }: Oldest): boolean =>
+  stage !== "checkpointed" && (summary.progress.quietFor ?? 0) >= pausedAfter(config)
+
+function* pauseCauses(evidence: Evidence, oldest: Oldest): Generator<Cause> {
+  if (!mayNeedBlock(evidence, oldest)) return
+  if (evidence.keepsBatchOpen && oldest.stage === "unbatched") {
+    yield {
+      text: "the chain has paused, and this rollup closes a batch only when a later block comes",
+      cure: "The team must send a transaction on the chain, or set `source.closeOnPause` as " +
+        "\"Let a deployed rollup close its last batch\" in docs/start/upgrading.md says."
+    }
+  } else if (wasReverted(evidence.reading)) {
+    yield {
+      text: "the chain has paused, and L1 accepts no reverted checkpoint again",
+      cure: "The team must send a transaction on the chain, so that a later batch can get a checkpoint."
+    }
   }
 }
 
@@ -140,6 +153,8 @@ const nextSteps = {
   checkpointed: "The team should ask the provers what `lignum status` says, or start a prover. " +
     `If they fail at this block, it must follow ${unprovable}.`
 }
+
+const furtherBlock = "If the poster waits for a further block, the team must send a transaction on the chain."
 
 export const placeText = ({ batch, stage }: Oldest): string => {
   if (stage === "unbatched") return "is in no batch yet"
@@ -163,6 +178,7 @@ export const findOverdue = (evidence: Evidence, wasOverdue: boolean = false): Re
   if (oldest === null || wait === null || !isOverdue(wait, planned, wasOverdue)) return []
   const causes = causesOf(evidence, oldest)
   const cures = causes.map(({ cure }) => cure)
+  const next = mayNeedBlock(evidence, oldest) ? `${nextSteps[oldest.stage]} ${furtherBlock}` : nextSteps[oldest.stage]
   return [{
     _tag: "SettlementOverdue",
     block: oldest.block === null ? "the oldest unsettled block" : `block ${oldest.block}`,
@@ -170,6 +186,6 @@ export const findOverdue = (evidence: Evidence, wasOverdue: boolean = false): Re
     planned,
     place: placeText(oldest),
     causes: causes.map(({ text }) => text),
-    cures: causes.length === 0 ? [nextSteps[oldest.stage]] : [...cures, `If that does not help: ${nextSteps[oldest.stage]}`]
+    cures: causes.length === 0 ? [next] : [...cures, `If that does not help: ${next}`]
   }]
 }

@@ -9,6 +9,7 @@ export type Invariant =
   | "once"
   | "one signature"
   | "consent"
+  | "proofs count"
   | "limits"
   | "progress"
   | "agreement"

@@ -121,6 +121,39 @@ test("a certificate of a cut arrives after the chain has closed that batch itsel
   yield* expectAll(all, codes, [])
 }, four)
 
+test("while a signed cut stands, no later batch is closed that its checkpoint would replace", function*(committee, ...all) {
+  yield* pause(committee)
+  const certified = yield* committee.certify(3)
+  yield* committee.after(100, { final: 10 })
+  yield* expectAll(all, heights, [0, 1, 2, 7])
+  yield* committee.register(certified)
+  yield* expectAll(all, heights, [0, 1, 2, 4, 7, 8, 9, 10])
+}, four)
+
+test("a restart revives no cut that one validator has left behind while the others were down", function*(committee, ...all) {
+  yield* pause(committee)
+  yield* committee.certify(3, all)
+  for (const member of all.slice(1)) yield* member.stop()
+  yield* committee.after(150, { final: 10 })
+  for (const member of all) {
+    yield* member.start()
+    assert.deepStrictEqual([(yield* member.offer).withdrawn, (yield* heights(member)).at(-1)], [[3], 10])
+  }
+}, four)
+
+test("the chain drops the last block of a signed cut, and the validators withdraw it at once", function*(committee, ...all) {
+  yield* pause(committee)
+  yield* committee.certify(3, all)
+  yield* committee.after(5, { fork: 4 })
+  for (const member of all) assert.deepStrictEqual((yield* member.offer).withdrawn, [3])
+}, four)
+
+test("the chain replaces the open batch's last block by one that closes it, and ends", function*(committee, validator) {
+  yield* pause(committee)
+  yield* committee.after(5, { fork: 4, blocks: { 3: empty } })
+  assert.deepStrictEqual(yield* heights(validator), [0, 1, 2, 4])
+}, alone)
+
 test("two nodes lag, and their validators propose no cut of their own", function*(committee, ...all) {
   yield* committee.after(5, { blocks, final: 2 })
   yield* committee.post(2)

@@ -115,6 +115,13 @@ describe("the alarm", () => {
     expect([isNamed(true, hour), isNamed(true, 0), isNamed(false, hour)]).toEqual([true, false, false])
   })
 
+  it("asks for a transaction if the last blocks of a quiet chain have no checkpoint", () => {
+    const alarmOf = (changes, quietFor = hour) => look([validator("a", 3, { quietFor })], changes).alarm
+    expect(alarmOf({ ...idle, reverts: 1, floor: 4 })).toMatch(/accepts no reverted checkpoint.*\. The team must send a transaction/)
+    expect(alarmOf(idle)).toMatch(/check that `lignum post`.*send a transaction/)
+    expect(alarmOf(idle, 0) + alarmOf({})).not.toContain("send a transaction")
+  })
+
   it("blames no silent validator while provers can read another", () => {
     expect(look([validator("a", 3, alarms("SourceDown")), silent]).alarm).not.toMatch(/no answer|SourceDown/)
   })

@@ -42,7 +42,7 @@ export const openL1 = Effect.fnUntraced(function*(world: World, party: PartyName
   const finalized = Effect.map(Effect.map(chain.blocks, world.finalIn), ({ number, timestamp }) => ({ number, timestamp }))
   const limit = world.team.dailyPayments
   const noteSigned = ({ hash }) => Effect.map(world.l1.head, (head) => {
-    if (!world.signed.has(hash)) world.signed.set(hash, { by: party, limit, on: head.hash })
+    if (!world.signed.has(hash)) world.signed.set(hash, { by: party, limit, on: head.hash, second: world.journal.now })
   })
   return {
     l1: Layer.provide(Layer.fresh(watchedL1), Layer.succeed(L1, port)),

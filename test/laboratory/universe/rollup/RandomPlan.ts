@@ -86,9 +86,9 @@ const isUnopposedLie = (lie: Fault, faults: ReadonlyArray<Fault>, providers: num
       other.at <= endOf(lie) && endOf(other) + 300 >= lie.at
     ))
 
-/** After these, the rollup may need a revert or a restart, and both need a further block. */
+/** After these, the team's procedures and the validators' nodes need a chain that goes on. */
 const needsBlocks = ({ _tag, how }: Fault): boolean => {
-  return ["Rollback", "Folder", "OtherFile", "Theft", "LateTerms", "HeavyBlocks", "EarlyRevert"].includes(_tag) || /^(forked|wrong)/.test(how)
+  return ["Folder", "OtherFile", "Theft", "LateTerms", "HeavyBlocks"].includes(_tag) || /^(forked|wrong)/.test(how)
 }
 
 /** The rollup's own changes have their own draws, so that they leave a seed's other faults as they are. */
@@ -112,7 +112,38 @@ const randomTraffic = (seed: number, { checkpointInterval, faults }: RollupPlan)
   const traffic = Array.makeBy(1 + random.integer(4), phase)
   if (random.chance(1, 4)) return { closeOnPause: true, traffic, faults: [], endsAt: 600 + random.integer(300) }
   const ends = random.chance(1, 2) && !faults.some(needsBlocks)
-  return { closeOnPause: ends || random.chance(4, 5), traffic, ...ends && { endsAt: 60 + random.integer(faultyTime) } }
+  if (!ends) return { closeOnPause: random.chance(4, 5), traffic }
+  // A chain that only gets shorter looks like a node that lags, so a few blocks follow the last rollback.
+  const rolledBack = faults.filter(({ _tag }) => _tag === "Rollback").map(endOf)
+  if (rolledBack.length === 0) return { closeOnPause: true, traffic, endsAt: 60 + random.integer(faultyTime) }
+  const last = Math.max(...rolledBack)
+  const endsAt = last + 20 + random.integer(pick(random, [20, 120]))
+  return { closeOnPause: true, traffic: traffic.filter((each) => endOf(each) < last), endsAt }
+}
+
+/**
+ * A fifth of the seeds have this story instead. `post` cannot send while the chain pauses, goes on and ends. A rollback
+ * may drop the cut's block, and programs restart, which makes them forget what they had decided.
+ */
+const unpostedCut = (seed: number, { checkpointInterval }: RollupPlan): Partial<RollupPlan> => {
+  const random = seededRandom("unposted", seed)
+  if (!random.chance(1, 5)) return {}
+  const pause = { at: 15 + random.integer(120), lasts: 60 * checkpointInterval + 60 + random.integer(90), how: "pause" }
+  const endsAt = endOf(pause) + 20 + random.integer(pick(random, [40, 180, 420]))
+  const sends = Math.max(endsAt + pick(random, [-120, 0, 150, 300]) + random.integer(60), endOf(pause))
+  const restart = (all) => {
+    const lasts = pick(random, [5, 5, 60, 300])
+    const parties = pick(random, [all, someOf(random, all.length).map((place) => all[place])])
+    return { _tag: "Kill", at: Math.max(sends - lasts - random.integer(pick(random, [10, 90])), 0), lasts, parties }
+  }
+  const dropped = Math.max(pause.at - 15, 1)
+  const faults = [
+    { _tag: "FeeSpike", at: pick(random, [0, 0, pause.at + random.integer(pause.lasts)]), factor: 100_000 },
+    ...random.chance(2, 3) ? [restart(posterNames)] : [],
+    ...random.chance(1, 2) ? [restart(seated)] : [],
+    ...random.chance(1, 3) ? [{ _tag: "Rollback", at: dropped, lasts: endOf(pause) - dropped, invalid: false }] : []
+  ].map((fault) => ({ lasts: sends - fault.at, ...fault }))
+  return { closeOnPause: true, traffic: [pause], endsAt, faults: faults.sort((one, other) => one.at - other.at) }
 }
 
 export const rollupPlanOf = (seed: number): RollupPlan => {
@@ -136,5 +167,5 @@ export const rollupPlanOf = (seed: number): RollupPlan => {
       .sort((one, other) => one.at - other.at)
   }
   const changed = { ...plan, faults: [...plan.faults, ...randomChanges(seed, plan)].sort((one, other) => one.at - other.at) }
-  return { ...changed, ...randomTraffic(seed, changed) }
+  return { ...changed, ...randomTraffic(seed, changed), ...unpostedCut(seed, plan) }
 }

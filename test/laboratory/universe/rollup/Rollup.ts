@@ -10,6 +10,7 @@ import { faultsAt, posterNames, proverNames, type RollupPlan, validatorNames } f
 import { PosterParty } from "./PosterParty.ts"
 import { ProverParty } from "./ProverParty.ts"
 import { expectRecovery } from "./Recovery.ts"
+import { replacedBatches } from "./Replacements.ts"
 import { Signatures } from "./Signatures.ts"
 import { type Parties, Team } from "./Team.ts"
 import { copyFiles, ValidatorParty } from "./ValidatorParty.ts"
@@ -49,6 +50,7 @@ const monitor = (world: World, { posters, provers }: Parties, signatures: Signat
     report("money", lostMoney(blocks))
     report("once", doneTwice(blocks) ?? signatures.overpaid(blocks))
     if (journal.now < firstFault) report("calm", lateBlock(world, provers, blocks.at(-1).state.tip))
+    report("proofs count", replacedBatches(world, provers, blocks))
     report("limits", beyondLimit(world, blocks))
     for (const poster of posters) {
       const unnamed = unnamedCause(world, poster, Math.max(head.since, team.actedAt))

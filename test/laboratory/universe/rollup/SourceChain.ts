@@ -40,6 +40,8 @@ export class SourceChain {
   readonly #valid = new Map<string, SourceBlock>()
   /** What frozen and forked nodes have instead. */
   readonly #strayed = new Map<Fault, ReadonlyArray<SourceBlock>>()
+  /** Whether the team has sent a transaction, for which even a chain that has ended makes a block. */
+  hasTransaction = false
 
   /** @param start the time of block 0, in seconds since 1970 */
   constructor(plan: RollupPlan, journal: Journal, start: bigint) {
@@ -72,6 +74,7 @@ export class SourceChain {
       this.#journal.write("CHAIN", `rolls back to block ${this.blocks.length - 1}`)
     }
     this.blocks = this.#extend(this.blocks, "", !rollbacks.some((fault) => fault.invalid && isActive(fault, now)))
+    this.hasTransaction = false
     const isHeld = this.#is("stall") || (this.#is("bursts") && now % burstTime >= pace)
     if (!isHeld) this.finalAt = this.blocks.map((_, height) => this.finalAt[height] ?? now)
   }
@@ -81,7 +84,7 @@ export class SourceChain {
   }
 
   #extend(blocks: ReadonlyArray<SourceBlock>, fork: string, isValid: boolean): ReadonlyArray<SourceBlock> {
-    if (this.#is("pause") || this.hasEnded) return blocks
+    if ((this.#is("pause") || this.hasEnded) && !this.hasTransaction) return blocks
     const height = blocks.length
     const parentHash = blocks.at(-1).hash
     const timestamp = blocks[0].timestamp + BigInt(Math.round(this.#journal.now))

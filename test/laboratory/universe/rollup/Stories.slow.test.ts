@@ -3,7 +3,7 @@ import { afterAll, assert, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { readPlan } from "../PlanFile.ts"
 import { Runner } from "../Runner.ts"
-import { posterNames, RollupPlan } from "./Plan.ts"
+import { posterNames, proverNames, RollupPlan } from "./Plan.ts"
 import { rollupPlanOf } from "./RandomPlan.ts"
 import { seats } from "./World.ts"
 
@@ -160,4 +160,30 @@ test("the chain goes on between a cut's signature and its checkpoint, and no pro
   const traffic = [{ at: 85, lasts: 80, how: "stall" }]
   const plan = { seed: "m100", checkpointInterval: 1, market: true, closeOnPause: true, traffic, endsAt: 200, faults: [] }
   assert.match(await play(plan), /proposes to end batch[^]*all is well/)
+})
+
+/** The validators sign a cut of batch 1 at about second 105, while gas costs more than the posters may pay. */
+const unposted = (sends, ...faults) => ({
+  checkpointInterval: 1,
+  closeOnPause: true,
+  traffic: [{ at: 35, lasts: 90, how: "pause" }],
+  faults: [{ _tag: "FeeSpike", at: 0, lasts: sends, factor: 100_000 }, ...faults]
+})
+
+test("a cut that the chain has left behind stays abandoned through the next pause, and through restarts of all", async () => {
+  const restart = { _tag: "Kill", at: 475, lasts: 5, parties: [...seats.before, ...posterNames] }
+  const log = await play({ ...unposted(480, restart), endsAt: 380 })
+  assert.match(log, /signs batch 1[^]*batch 4 has the blocks[^]*all is well/)
+  assert.notMatch(log, /batch 1 ends early/)
+})
+
+test("the chain drops the block of a signed cut and ends, and the poster asks for the transaction that settles it", async () => {
+  const log = await play({ ...unposted(200, { _tag: "Rollback", at: 25, lasts: 100, invalid: false }), endsAt: 135 })
+  assert.deepStrictEqual(proceduresIn(log), ["send a transaction"])
+})
+
+test("L1 reverts the only batch of a quiet chain, and the alarms ask for the transaction that settles it", async () => {
+  const faults = [{ _tag: "Kill", at: 0, lasts: 300, parties: proverNames }, { _tag: "EarlyRevert", at: 170 }]
+  const log = await play({ faults, checkpointInterval: 2, closeOnPause: true, governor: true, endsAt: 35 })
+  assert.match(log, /: revert by[^]*the poster waits for a further block[^]*TEAM +send a transaction/)
 })

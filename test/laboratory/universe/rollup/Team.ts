@@ -8,9 +8,10 @@ import { termsAt } from "../../../../src/domain/source/Terms.ts"
 import { eventsIn } from "../ChainChecks.ts"
 import { Decisions } from "./Decisions.ts"
 import { validatorsIn } from "./ContractViews.ts"
+import { faultsAt } from "./Plan.ts"
 import type { PosterParty } from "./PosterParty.ts"
 import type { ProverParty } from "./ProverParty.ts"
-import { provableGas } from "./SourceChain.ts"
+import { pace, provableGas } from "./SourceChain.ts"
 import type { Signatures } from "./Signatures.ts"
 import { copyFiles, type ValidatorParty } from "./ValidatorParty.ts"
 import { headIn, successionDelay, type World } from "./World.ts"
@@ -63,7 +64,8 @@ export class Team {
       "revert early": (blocks) => this.#revertEarly(blocks),
       "give up the upgrade": () => this.#giveUpUpgrade(),
       "accept the debt": () => this.#acceptDebt(),
-      "raise the limit on payments": () => this.#raiseLimit()
+      "raise the limit on payments": () => this.#raiseLimit(),
+      "send a transaction": (blocks) => this.#sendTransaction(blocks)
     }
     let before = []
     while (true) {
@@ -80,7 +82,7 @@ export class Team {
         Object.assign(this, { begun: this.begun + 1, actedAt: journal.now, doneAt: Infinity })
         const report = ({ message }) => Effect.sync(() => journal.violate("reaction", `cannot ${name}: ${message}`))
         yield* Effect.catch(steps, report)
-        this.doneAt = source.blocks.length
+        this.doneAt = source.blocks.length - (source.hasEnded ? 1 : 0)
       }
       yield* Effect.sleep("30 seconds")
     }
@@ -190,6 +192,16 @@ export class Team {
     const debt = causeAt(posters, "DebtNotAccepted")?.debt
     const accepting = Effect.sync(() => this.#world.team.acceptedDebt = debt)
     return Effect.succeed(debt === undefined ? undefined : Effect.andThen(accepting, restart(posters)))
+  }
+
+  /** Without a rollback or a revert, the last blocks must settle by themselves. */
+  #sendTransaction(blocks) {
+    const { plan, source } = this.#world
+    const isAsked = this.#parties.posters.some(({ alarms }) => alarms.some(({ cure }) => cure.includes("Send a transaction")))
+    if (!isAsked || !source.hasEnded) return Effect.undefined
+    const isExcused = faultsAt(plan, "Rollback").length > 0 || eventsIn(blocks, "CheckpointsReverted").length > 0
+    const sending = Effect.andThen(Effect.sync(() => source.hasTransaction = true), Effect.sleep(1_000 * pace))
+    return Effect.succeed(isExcused ? sending : Effect.fail({ message: "nothing explains why the chain needs one" }))
   }
 
   #raiseLimit() {

@@ -135,8 +135,8 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
     source,
     active,
     seated,
-    /** For each transaction of a poster, who signed it first, under which limit, and on which L1 block. */
-    signed: new Map<string, { readonly by: string; readonly limit: bigint | undefined; readonly on: string }>(),
+    /** For each transaction of a poster, who signed it first, under which limit, on which L1 block, and when. */
+    signed: new Map<string, { by: string; limit: bigint | undefined; on: string; second: number }>(),
     l1: Context.get(models, ModelChain),
     gossip: Context.get(models, MemoryNetwork),
     network: new Network((host) => active("Unreachable", host).length > 0),
