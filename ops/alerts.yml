@@ -576,7 +576,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The poster gets no checkpoint registered, although the chain is not idle. The message says what it waits for."
-          description: "Check the party that the message names. The poster goes on by itself."
+          description: "Check the party that the message names. If the poster waits for a further block, send a transaction on the chain."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumChainIdle
         expr: "lignum_condition{code=\"ChainIdle\"} == 1"
