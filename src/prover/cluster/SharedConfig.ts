@@ -5,7 +5,7 @@
  * Anyone who can read the database can read the secrets in it. That adds little risk, because anyone who can write to the database already
  * controls what the hosts do.
  */
-import { Effect, Redacted, Runtime, Schema, Stream, SubscriptionRef } from "effect"
+import { Effect, Equal, Option, Redacted, Runtime, Schema, Stream, SubscriptionRef } from "effect"
 import { randomBytes } from "node:crypto"
 import type { ProverPrice } from "../../domain/Amount.ts"
 import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
@@ -14,6 +14,8 @@ import { type Costs, costsOf } from "../node/NodeService.ts"
 import { OperatorSettings } from "../node/OperatorSettings.ts"
 import type { Secret } from "../../platform/net/SecureSocket.ts"
 import { Database } from "../store/Database.ts"
+import { lacksTable } from "../store/postgres/Failures.ts"
+import { Require } from "../store/PostgresDatabase.ts"
 import { createTable } from "./createTable.ts"
 
 export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfig")({
@@ -50,9 +52,38 @@ const table = Effect.gen(function*() {
 
 /** Reads the shared configuration. */
 export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.flatMap(
-  Effect.orDie(Effect.flatMap(table, (sql) => sql<{ body: string }>`SELECT body FROM operator_config`)),
+  Effect.orDie(Effect.andThen(table, Database.use(({ read, sql }) => read(sql<{ body: string }>`SELECT body FROM operator_config`)))),
   ([row]) => Effect.mapError(Schema.decodeUnknownEffect(Body)(row?.body), () => new ConfigMissing())
 )
+
+const decodeOwner = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({
+  deployment: Schema.Struct({ chainId: Deployment.fields.chainId, registry: Deployment.fields.registry }),
+  secret: Schema.Uint8ArrayFromHex
+})))
+
+/** Why a database with this configuration is not the one that a host started with. A damaged one shows nothing. */
+const whyForeign = ({ deployment, secret }: SharedConfig, body: unknown): string | undefined => {
+  if (body === undefined) return "it has no operator's configuration"
+  const found = Option.getOrUndefined(decodeOwner(body))
+  if (found === undefined) return undefined
+  const { chainId, registry } = found.deployment
+  if (chainId !== deployment.chainId || registry !== deployment.registry) return "it has a prover's data of another rollup"
+  return Equal.equals([...found.secret], [...secret]) ? undefined : "it has the data of another cluster"
+}
+
+/** Refuses all later connections to another database than the one that has this configuration, or a copy of it. */
+export const stayWith = (config: SharedConfig): Effect.Effect<void, never, Require> =>
+  Require.useSync((add) =>
+    add(Effect.fnUntraced(function*(session) {
+      const rows = yield* session.queryValues("SELECT body FROM operator_config", [], false).pipe(
+        Effect.catchIf(lacksTable, () => Effect.succeed([]))
+      )
+      const why = whyForeign(config, rows[0]?.[0])
+      if (why === undefined) return undefined
+      const cure = "let its address lead to this host's database again, or restart all hosts if the change is meant"
+      return { reason: `${why}; ${cure}`, isTransient: false }
+    }))
+  )
 
 /** Stores the configuration that `next` returns. Concurrent changes run one after the other, so `next` may `read`. */
 const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, ConfigMissing, Database>) {

@@ -1,5 +1,5 @@
 /**
- * The Postgres that an operator's hosts share. It may restart, and connections may break, at any time.
+ * The Postgres that an operator's hosts share. It may restart or be replaced, and connections may break, at any time.
  */
 import { type Cause, Context, type Duration, Effect, Layer, Option, Queue, Redacted, type Result, Runtime, Schema, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
@@ -10,9 +10,10 @@ import { unlessStalled } from "../../platform/time/Stall.ts"
 import { Database, type News, type Topic, topics } from "./Database.ts"
 import { makeNewsDesk } from "./NewsDesk.ts"
 import { errorIn, makePersistence } from "./Persistence.ts"
-import { diagnose, type Diagnosis, explanationOf, isForbidden } from "./postgres/Failures.ts"
+import type { Admission } from "./postgres/Admission.ts"
+import { diagnose, type Diagnosis, explanationOf, isForbidden, unfit } from "./postgres/Failures.ts"
 import { readLibpqUrl, withScramPassword } from "./postgres/LibpqUrl.ts"
-import { type Client, unmetRequirement } from "./postgres/Requirements.ts"
+import type { Client } from "./postgres/Requirements.ts"
 import { clientOf, OnAnswer, Sessions } from "./postgres/Sessions.ts"
 import { readTransports } from "./postgres/TlsSettings.ts"
 import { makeUnreadableRows } from "./UnreadableRows.ts"
@@ -33,6 +34,9 @@ export class DatabaseUnusable extends Schema.TaggedError<DatabaseUnusable>()("Da
     return `cannot use the database ${this.url}: ${explanationOf(this)}`
   }
 }
+
+/** Adds a requirement that each later connection must meet. */
+export class Require extends Context.Service<Require, Admission["require"]>()("lignum/Require") {}
 
 /** All news uses one channel, because each channel needs its own connection. */
 const channel = "lignum"
@@ -74,16 +78,16 @@ const connect = Effect.fnUntraced(function*(given: Redacted.Redacted<string>, cl
   const { ignored, url } = yield* orRefuse(readLibpqUrl(Redacted.value(given)))
   const transports = yield* orRefuse(readTransports(url, process.env))
   const attempt = Effect.fnUntraced(function*({ href }: URL) {
-    const sessions = yield* Sessions.make(Redacted.make(href), transports)
-    const unmet = yield* Effect.timeoutOption(unmetRequirement(sessions, client), within)
-    return { sessions, unmet: Option.getOrElse(unmet, () => timedOut) }
+    const sessions = yield* Sessions.make(Redacted.make(href), transports, client)
+    yield* Effect.timeoutOrElse(sessions.admission.open, { duration: within, orElse: () => Effect.fail(unfit(timedOut)) })
+    return sessions
   })
   const second = withScramPassword(url)
-  const { sessions, unmet } = yield* attempt(url).pipe(
+  const sessions = yield* attempt(url).pipe(
     Effect.catchReason("SqlError", "AuthenticationError", (_, error) => second ? attempt(second) : Effect.fail(error)),
     Effect.mapError((error) => unusable(given, diagnose(error)))
   )
-  return unmet === undefined ? { ignored, sessions } : yield* unusable(given, unmet)
+  return { ignored, sessions }
 })
 
 /** Connects once, checks what a host needs, and disconnects again. */
@@ -96,7 +100,7 @@ export const queryUntouched = (
   queries: ReadonlyArray<string>
 ): Effect.Effect<ReadonlyArray<unknown>, DatabaseUnusable> =>
   Effect.gen(function*() {
-    const session = yield* (yield* connect(url, "reader", patience)).sessions.takeUnchanged
+    const session = yield* (yield* connect(url, "reader", patience)).sessions.take
     return yield* Effect.forEach(queries, (query) => Effect.map(session.query(query, [], false), ({ rows }) => rows))
   }).pipe(Effect.catchTag("SqlError", (error) => Effect.fail(unusable(url, diagnose(error)))), Effect.scoped)
 
@@ -132,14 +136,19 @@ const explainForbidden = (url: Redacted.Redacted<string>) => <E>(cause: Cause.Ca
  * Requests that fail because the connection broke or the server is down are retried. If the URL does not work at the start, the layer fails
  * at once.
  */
-export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | SqlClient.SqlClient, DatabaseUnusable> =>
+export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | SqlClient.SqlClient | Require, DatabaseUnusable> =>
   Layer.effectContext(Effect.gen(function*() {
     const { ignored, sessions } = yield* connect(url, "command", patience)
     for (const name of ignored) yield* Effect.logWarning(`the parameter ${name} of the database's URL has no effect`)
     const client = yield* clientOf(sessions)
     const desk = yield* makeNewsDesk
     const persistence = makePersistence(whyNow, longestPause)
-    const persist = <A, E, R>(work: Effect.Effect<A, E, R>) => persistence.persist(unlessSilent(work)).pipe(Effect.catchCause(explainForbidden(url)))
+    const persist = <A, E, R>(work: Effect.Effect<A, E, R>) =>
+      Effect.flatMap(Effect.serviceOption(client.transactionService), (transaction) => {
+        // A part of a transaction would be retried on the same connection, so only the whole is.
+        if (Option.isSome(transaction)) return work
+        return persistence.persist(unlessSilent(work)).pipe(Effect.catchCause(explainForbidden(url)))
+      })
     yield* listen(sessions, desk)
     const tell = (news: ReadonlyArray<News>) => {
       const payloads = JSON.stringify(news.map(([topic, payload]) => `${topic} ${payload}`))
@@ -157,5 +166,5 @@ export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | Sq
       trouble: Effect.map(persistence.trouble, (reason) => reason && `${shown(url)}: ${reason}`),
       unreadable: makeUnreadableRows()
     })
-    return Context.make(Database, database).pipe(Context.add(SqlClient.SqlClient, client))
+    return Context.make(Database, database).pipe(Context.add(SqlClient.SqlClient, client), Context.add(Require, sessions.admission.require))
   })).pipe(Layer.provide(Reactivity.layer))

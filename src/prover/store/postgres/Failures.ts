@@ -1,7 +1,7 @@
 /**
  * What a failure of Postgres, of a pooler or of the connection means, and whether waiting may end it.
  */
-import type { SqlError } from "effect/sql"
+import { SqlError } from "effect/sql"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { causesOf } from "../../../platform/errors/SystemFault.ts"
 
@@ -17,6 +17,22 @@ export interface Diagnosis {
 /** A diagnosis in one line. */
 export const explanationOf = ({ reason, serverSays }: Diagnosis): string => {
   return serverSays === undefined ? reason : `${reason} (the server says: ${serverSays})`
+}
+
+/** A server that answers, but that lignum must not use. */
+class ServerUnfit extends Error {
+  readonly diagnosis: Diagnosis
+
+  constructor(diagnosis: Diagnosis) {
+    super(diagnosis.reason)
+    this.diagnosis = diagnosis
+  }
+}
+
+/** A failed connection, for which `diagnose` returns this diagnosis. */
+export const unfit = (diagnosis: Diagnosis): SqlError.SqlError => {
+  const reason = new SqlError.ConnectionError({ message: diagnosis.reason, cause: new ServerUnfit(diagnosis) })
+  return new SqlError.SqlError({ reason })
 }
 
 /** The facts of a failure. `code` is an SQLSTATE if `isFromServer`, and otherwise one of Node. */
@@ -88,6 +104,7 @@ const knownReasons: Readonly<Record<string, string>> = {
   ECONNREFUSED: "nothing answers there; start the server, or correct the address",
   ENOTFOUND: "there is no host of that name",
   EAI_AGAIN: "there is no host of that name",
+  "25006": "it has become read-only, as a replica is",
   "53100": "its disk is full; free some space",
   "53300": "the server has too many clients; raise its max_connections, or the user's limit"
 }
@@ -102,6 +119,8 @@ const mayPass = ({ code, error, isFromServer, text }: Failure): boolean => {
 }
 
 export const diagnose = (error: SqlError.SqlError): Diagnosis => {
+  const known = [...causesOf(error.reason.cause)].find((cause) => cause instanceof ServerUnfit)
+  if (known !== undefined) return known.diagnosis
   const failure = failureOf(error)
   const lasting = lastingReason(failure)
   return {
@@ -121,3 +140,9 @@ export const refusesTransport = (error: SqlError.SqlError): boolean =>
 
 /** Whether the user may not do what a statement asks. */
 export const isForbidden = (error: SqlError.SqlError): boolean => lacksRight(failureOf(error))
+
+/** Whether the server refuses a statement because it takes no writes. */
+export const isReadOnly = (error: SqlError.SqlError): boolean => failureOf(error).code === "25006"
+
+/** Whether a statement names a table that does not exist. */
+export const lacksTable = (error: SqlError.SqlError): boolean => failureOf(error).code === "42P01"

@@ -1,6 +1,6 @@
 /**
- * Checks at the start that a server, its pooler and the user's rights are enough for lignum, and that this version
- * may change the database.
+ * Checks that a server, its pooler and the user's rights are enough for lignum, and that this version may change the
+ * database. `Admission.ts` decides when.
  */
 import type { PgConnection } from "@effect/sql-pg"
 import { Effect, Schema, type Scope } from "effect"
@@ -8,7 +8,6 @@ import type { SqlError } from "effect/sql"
 import { explainRefusal, refusalOf } from "../../../platform/formats/Format.ts"
 import type { Diagnosis } from "./Failures.ts"
 import { formatOf } from "./PostgresFormat.ts"
-import type { Sessions } from "./Sessions.ts"
 
 type Session = PgConnection.PgConnection
 
@@ -20,14 +19,14 @@ const backendOf = (session: Session): Effect.Effect<unknown, SqlError.SqlError> 
 const turns = [0, 0, 1, 1, 0, 1, 1, 0] as const
 
 /** Whether each connection has a backend of its own for as long as it lasts. */
-const keepsSessions = Effect.fnUntraced(function*(
+export const keepsSessions = Effect.fnUntraced(function*(
   session: Session,
-  sessions: Sessions
+  another: Effect.Effect<Session, SqlError.SqlError, Scope.Scope>
 ): Effect.fn.Return<boolean, SqlError.SqlError, Scope.Scope> {
   const backend = yield* backendOf(session)
   // A pooler gives its clients ids of its own.
   if (backend === session.processId) return true
-  const connections = [session, yield* sessions.takeUnchanged] as const
+  const connections = [session, yield* another] as const
   const backends = [backend, yield* backendOf(connections[1])] as const
   if (backends[0] === backends[1]) return false
   for (const turn of turns) if ((yield* backendOf(connections[turn])) !== backends[turn]) return false
@@ -42,7 +41,10 @@ const Rights = Schema.Struct({
   hasTables: Schema.Boolean,
   /** One of lignum's tables that the user may not read and write. */
   forbiddenTable: Schema.NullOr(Schema.String),
-  isReadOnly: Schema.Boolean
+  isReadOnly: Schema.Boolean,
+  isReplica: Schema.Boolean,
+  backend: Schema.Int,
+  server: Schema.String
 })
 
 const askForRights = `SELECT
@@ -53,7 +55,10 @@ const askForRights = `SELECT
   (SELECT min(name) FROM unnest(ARRAY['jobs', 'operator_config']) AS name,
     unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) AS privilege
     WHERE NOT has_table_privilege(to_regclass(name), privilege)) AS "forbiddenTable",
-  current_setting('transaction_read_only') = 'on' AS "isReadOnly"`
+  current_setting('transaction_read_only') = 'on' AS "isReadOnly",
+  pg_is_in_recovery() AS "isReplica",
+  pg_backend_pid() AS "backend",
+  concat(extract(epoch FROM pg_postmaster_start_time()), ' ', current_database()) AS "server"`
 
 /** A host creates tables at every start. A command does so only in an empty database. A reader changes nothing. */
 export type Client = "host" | "command" | "reader"
@@ -71,24 +76,41 @@ const missingRight = (rights: typeof Rights.Type, client: Client): string | unde
   return `the user ${user} may not create tables; let the database's owner run: ${grant}`
 }
 
-const sharedSessions = "its pooler shares sessions between clients (transaction or statement mode), but lignum's " +
-  "locks and notifications need a session for each connection; set pool_mode = session, or connect to Postgres itself"
+export const sharedSessions: Diagnosis = {
+  reason: "its pooler shares sessions between clients (transaction or statement mode), but lignum's locks and " +
+    "notifications need a session for each connection; set pool_mode = session, or connect to Postgres itself",
+  isTransient: false
+}
 
-/** The first requirement that is not met. */
-export const unmetRequirement = Effect.fnUntraced(function*(
-  sessions: Sessions,
+/** This may pass, because a replica may be about to take over. */
+const readOnly = ({ isReplica }: typeof Rights.Type): Diagnosis => ({
+  reason: isReplica
+    ? "it is a read-only replica; let its address lead to the primary server"
+    : "it is read-only, as a replica is, because default_transaction_read_only is on; " +
+      "find out who set that and why: some providers do so when the disk is full",
+  isTransient: true
+})
+
+/** What a session leads to. */
+export interface Inspection {
+  /** Differs between servers, after a restart, and through a pooler. */
+  readonly server: string
+  readonly isPooled: boolean
+  /** The first requirement that is not met. */
+  readonly unmet: Diagnosis | undefined
+}
+
+export const inspect = Effect.fnUntraced(function*(
+  session: Session,
   client: Client
-): Effect.fn.Return<Diagnosis | undefined, SqlError.SqlError, Scope.Scope> {
-  const session = yield* sessions.takeUnchanged
-  if (!(yield* keepsSessions(session, sessions))) return { reason: sharedSessions, isTransient: false }
+): Effect.fn.Return<Inspection, SqlError.SqlError> {
   const { rows } = yield* session.query(askForRights, [], false)
   const rights = yield* Effect.orDie(Schema.decodeUnknownEffect(Rights)(rows[0]))
+  const isPooled = rights.backend !== session.processId
+  const place = { server: `${rights.server} ${isPooled}`, isPooled }
   const reason = missingRight(rights, client)
-  if (reason !== undefined) return { reason, isTransient: false }
+  if (reason !== undefined) return { ...place, unmet: { reason, isTransient: false } }
   const refusal = client === "reader" ? undefined : refusalOf(yield* formatOf(session))
-  if (refusal !== undefined) return { reason: explainRefusal(refusal), isTransient: false }
-  // A replica may be about to take over.
-  return rights.isReadOnly
-    ? { reason: "it is read-only, as a replica is; connect to the primary server", isTransient: true }
-    : undefined
-}, Effect.scoped)
+  if (refusal !== undefined) return { ...place, unmet: { reason: explainRefusal(refusal), isTransient: false } }
+  return { ...place, unmet: rights.isReadOnly ? readOnly(rights) : undefined }
+})

@@ -9,8 +9,10 @@ import { Context, Effect, type Redacted, type Scope } from "effect"
 import type { Reactivity } from "effect/reactivity"
 import { SqlClient, type SqlConnection, SqlError } from "effect/sql"
 import type { Duplex } from "node:stream"
+import { Admission, socketOf } from "./Admission.ts"
 import { offersNoTls, refusesTransport } from "./Failures.ts"
 import { uploadingInPieces } from "./Pieces.ts"
+import type { Client } from "./Requirements.ts"
 import type { Transport, Transports } from "./TlsSettings.ts"
 
 type Session = PgConnection.PgConnection
@@ -18,56 +20,40 @@ type Session = PgConnection.PgConnection
 /** The most connections of one process, including one for news and one for the cluster's locks. */
 export const maxConnections = 6
 
-/**
- * A host that stops or disconnects within a transaction must not block others for long. Statements are
- * short and few, so each is planned once and not compiled. Plans must not use sequential scans, because
- * a plan made for a small table would be slow once it has grown.
- */
-const applySettings = `SELECT
-  set_config('idle_in_transaction_session_timeout', '2s', false),
-  set_config('enable_seqscan', 'off', false),
-  set_config('plan_cache_mode', 'force_generic_plan', false),
-  set_config('jit', 'off', false)`
-
 const isRefusal = <E>(error: E): error is E & SqlError.SqlError => SqlError.isSqlError(error) && refusesTransport(error)
 
 export class Sessions {
   /** One pool for each transport. The one that worked last comes first. */
   #pools: readonly [PgPool.PgPool, PgPool.PgPool | undefined]
-  readonly #configured = new WeakSet<Session>()
+  readonly admission: Admission
 
-  private constructor(first: PgPool.PgPool, second: PgPool.PgPool | undefined) {
+  private constructor(first: PgPool.PgPool, second: PgPool.PgPool | undefined, client: Client) {
     this.#pools = [first, second]
+    this.admission = new Admission(this.#unchecked, client)
   }
 
   /** Connects only when a session is needed. */
   static readonly make = Effect.fnUntraced(function*(
     url: Redacted.Redacted<string>,
-    [first, second]: Transports
+    [first, second]: Transports,
+    client: Client
   ): Effect.fn.Return<Sessions, SqlError.SqlError, Scope.Scope> {
     const options = { url, applicationName: "lignum", maxConnections, maxMessageSize: 1 << 29 }
     const poolOf = (ssl: Transport) => PgPool.make({ ...options, keepAlive: "5 seconds", ssl })
-    return new Sessions(yield* poolOf(first), second === undefined ? undefined : yield* poolOf(second))
+    return new Sessions(yield* poolOf(first), second === undefined ? undefined : yield* poolOf(second), client)
   })
 
-  /** Takes a session as it is, without lignum's settings, until the scope closes. */
-  readonly takeUnchanged: Effect.Effect<Session, SqlError.SqlError, Scope.Scope> = this.#negotiate((pool) => pool.get)
+  readonly #unchecked: Effect.Effect<Session, SqlError.SqlError, Scope.Scope> = this.#negotiate((pool) => pool.get)
 
   /** Takes a session until the scope closes. */
-  readonly take: Effect.Effect<Session, SqlError.SqlError, Scope.Scope> = Effect.tap(
-    this.takeUnchanged,
-    (session) => this.#configure(session)
+  readonly take: Effect.Effect<Session, SqlError.SqlError, Scope.Scope> = Effect.suspend(() =>
+    Effect.andThen(this.admission.open, Effect.tap(this.#unchecked, this.admission.admit))
   )
 
   /** Takes a session for one statement. */
   use<A, E, R>(work: (session: Session) => Effect.Effect<A, E, R>): Effect.Effect<A, E | SqlError.SqlError, R> {
-    const configured = (session: Session) => Effect.andThen(this.#configure(session), () => work(session))
-    return this.#negotiate((pool) => pool.use(configured))
-  }
-
-  #configure(session: Session): Effect.Effect<void, SqlError.SqlError> {
-    if (this.#configured.has(session)) return Effect.void
-    return Effect.map(session.query(applySettings, [], false), () => void this.#configured.add(session))
+    const admitted = (session: Session) => Effect.andThen(this.admission.admit(session), () => work(session))
+    return Effect.andThen(this.admission.open, this.#negotiate((pool) => pool.use(admitted)))
   }
 
   /** Uses the other transport from now on if the server refuses the current one. */
@@ -89,16 +75,18 @@ export class Sessions {
 /** Is called whenever a part of the answer to one of the fiber's statements arrives. */
 export const OnAnswer = Context.Reference<() => void>("lignum/OnAnswer", { defaultValue: () => () => {} })
 
-/** The driver reports only whole answers, and its types hide the socket. */
-const socketOf = (session: Session): Duplex => (session as Session & { session: { socket: Duplex } }).session.socket
-
-const connectionOf = (session: Session, socket: Duplex = socketOf(session)): SqlConnection.Connection => {
+const connectionOf = (
+  { admission }: Sessions,
+  session: Session,
+  socket: Duplex = socketOf(session)
+): SqlConnection.Connection => {
   // The cluster queues dozens of statements on one connection, and Node would warn of a leak.
   socket.setMaxListeners(0)
-  const heard = <A, E>(statement: Effect.Effect<A, E>) =>
+  // The driver reports only whole answers.
+  const heard = <A>(statement: Effect.Effect<A, SqlError.SqlError>) =>
     Effect.acquireUseRelease(
       Effect.tap(OnAnswer, (listener) => Effect.sync(() => socket.on("data", listener))),
-      () => statement,
+      () => Effect.tapError(statement, admission.noteFailure),
       (listener) => Effect.sync(() => socket.off("data", listener))
     )
   return {
@@ -111,8 +99,8 @@ const connectionOf = (session: Session, socket: Duplex = socketOf(session)): Sql
   }
 }
 
-const forTransaction = (session: Session): Effect.Effect<SqlConnection.Connection, never, Scope.Scope> =>
-  Effect.map(session.pin, (pinned) => uploadingInPieces(connectionOf(pinned, socketOf(session))))
+const forTransaction = (sessions: Sessions, session: Session): Effect.Effect<SqlConnection.Connection, never, Scope.Scope> =>
+  Effect.map(session.pin, (pinned) => uploadingInPieces(connectionOf(sessions, pinned, socketOf(session))))
 
 /** Postgres answers the COMMIT of an aborted transaction with ROLLBACK, and with no error. */
 const commit = (connection: SqlConnection.Connection): Effect.Effect<void, SqlError.SqlError> =>
@@ -126,9 +114,9 @@ export const clientOf = (sessions: Sessions): Effect.Effect<SqlClient.SqlClient,
   SqlClient.make({
     driver: "pg",
     compiler: PgClient.makeCompiler(),
-    acquirer: Effect.map(sessions.take, connectionOf),
-    borrower: (work) => sessions.use((session) => work(connectionOf(session))),
-    transactionAcquirer: Effect.flatMap(sessions.take, forTransaction),
+    acquirer: Effect.map(sessions.take, (session) => connectionOf(sessions, session)),
+    borrower: (work) => sessions.use((session) => work(connectionOf(sessions, session))),
+    transactionAcquirer: Effect.flatMap(sessions.take, (session) => forTransaction(sessions, session)),
     prepareTransactionControls: true,
     commit,
     releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`,
