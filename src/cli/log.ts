@@ -3,7 +3,10 @@
  */
 import { Effect, Logger, type LogLevel, Option, References, Schema } from "effect"
 import { GlobalFlag } from "effect/cli"
+import { countOf } from "../domain/CountText.ts"
 import { escapeControls, plainText } from "../platform/errors/PlainText.ts"
+import { lasting } from "../platform/process/Lasting.ts"
+import { logWriter } from "../platform/process/StandardStreams.ts"
 
 /** A log message as a JSON line. */
 export const LogLine = Schema.Struct({
@@ -61,15 +64,24 @@ export const toStderr = (line: string) => {
   process.stderr.write(`${plainText(line)}\n`)
 }
 
+/** Writes a log to a stream. After a gap, it says how many lines the stream did not take. */
+const logTo = (stream: NodeJS.WriteStream, format: (line: LogLine) => string): (line: LogLine) => void => {
+  const write = logWriter(stream, (lost) => {
+    const message = `the log has lost ${countOf(lost, "line")}, because its file or its reader did not take them`
+    return format({ time: new Date().toISOString(), level: "WARN", message })
+  })
+  return (line) => write(format(line))
+}
+
 /** Runs a program and writes its log as text to standard error. */
-export const withPlainLog = withLog("Info", (line) => toStderr(plainLine(line)))
+export const withPlainLog = withLog("Info", logTo(process.stderr, plainLine))
 
 /** The same without times, for a command that ends soon. */
 export const withSentences = withLog("Info", ({ level, message }) => {
   toStderr(level === "INFO" ? message : `${level} ${message}`)
 })
 
-const withJsonLog = withLog("Info", (line) => void process.stdout.write(`${escapeControls(JSON.stringify(line))}\n`))
+const withJsonLog = withLog("Info", logTo(process.stdout, (line) => escapeControls(JSON.stringify(line))))
 
-/** The log of a program that runs until it is stopped: JSON lines on standard output, or text. */
-export const withServerLog = (json: boolean): typeof withPlainLog => json ? withJsonLog : withPlainLog
+/** Runs a program that lasts until it is stopped. Its log is JSON lines on standard output, or text. */
+export const withServerLog = (json: boolean) => <A, E, R>(program: Effect.Effect<A, E, R>) => (json ? withJsonLog : withPlainLog)(lasting(program))

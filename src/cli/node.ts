@@ -18,7 +18,7 @@ import {
 } from "./configuration.ts"
 import { asFields, isJoining, type Joining, joining, settingsOf } from "./joining.ts"
 import { withServerLog } from "./log.ts"
-import { endAtSecondSignal } from "./signals.ts"
+import { endAtSecondSignal, exitAtOnce } from "./signals.ts"
 import * as Shared from "./sharedFlags.ts"
 import { setVariables, warnOfIgnored } from "./ignoredVariables.ts"
 
@@ -28,19 +28,22 @@ const orphanTimeout = 10_000
 /** Completes when standard input closes, which also happens when the parent process dies. */
 const inputClosed = Effect.callback<void>((resume) => {
   const stop = () => {
-    setTimeout(() => process.exit(1), orphanTimeout).unref()
-    resume(Effect.void)
+    setTimeout(() => exitAtOnce(1, "it did not stop in time after its standard input closed"), orphanTimeout).unref()
+    resume(Effect.logInfo("stops, because --attached is given and standard input has closed"))
   }
   // A file ends without closing, and a broken pipe closes without ending.
-  process.stdin.resume().once("end", stop).once("close", stop)
+  process.stdin.resume().once("end", stop).once("close", stop).on("error", stop)
 })
 
 /** Time that a stopping host has left after its proofs have been finished or returned. */
 const shutdownGrace = Duration.seconds(10)
 
 /** Bounds the time that a host takes to stop. It exits at the second signal, or when the drain time and the grace period are over. */
-const boundStop = (drainWithin: Duration.Duration) =>
-  endAtSecondSignal(0, () => void setTimeout(() => process.exit(1), Duration.toMillis(Duration.sum(drainWithin, shutdownGrace))).unref())
+const boundStop = (drainWithin: Duration.Duration) => {
+  const limit = Duration.sum(drainWithin, shutdownGrace)
+  const giveUp = () => exitAtOnce(1, `it could not hand its work over within ${Duration.format(limit)}; the database may be down`)
+  return endAtSecondSignal(0, () => void setTimeout(giveUp, Duration.toMillis(limit)).unref())
+}
 
 /** Adds the fields that a host's flags set, such as `--workers`, to those of their own flags, such as `--proving-workers`. */
 const withHostFlags = Effect.fnUntraced(function*(fields: Configuration["fields"], texts: Readonly<Record<string, string>>) {

@@ -2,9 +2,16 @@
  * Handles the signals that tell a command to stop: SIGTERM and SIGINT (Ctrl-C).
  */
 import { Deferred, Duration, Effect, Fiber } from "effect"
+import { toStderr } from "./log.ts"
 
 /** npm forwards a signal that the terminal has already sent to every process. The copy arrives within milliseconds. */
 const echo = Duration.millis(250)
+
+/** Ends the process without its clean-up, and says why. */
+export const exitAtOnce = (exitCode: number, reason: string): never => {
+  toStderr(`lignum: ends at once, because ${reason}`)
+  return process.exit(exitCode)
+}
 
 /**
  * Exits the process at the second signal to stop.
@@ -19,7 +26,7 @@ export const endAtSecondSignal = (exitCode: number, afterFirst: () => void): Eff
       afterFirst()
     }
     const heard = () => {
-      if (state === "stopping") process.exit(exitCode)
+      if (state === "stopping") exitAtOnce(exitCode, "it got a second signal to stop")
       if (state === "ignoring copies") return
       state = "ignoring copies"
       // A busy process reads its signals late. Node reads those that wait between the timer and the callback of `setImmediate`.

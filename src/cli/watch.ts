@@ -11,7 +11,9 @@ import { l1Flag } from "./urlFlags.ts"
 import { Address } from "../domain/Hash.ts"
 import { listenHttp } from "../platform/net/HttpListener.ts"
 import { streamLimits } from "../platform/net/JsonAnswers.ts"
+import { lasting } from "../platform/process/Lasting.ts"
 import { tellServiceManager } from "../platform/process/ServiceManager.ts"
+import { isBackedUp } from "../platform/process/StandardStreams.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
 import { KnownTerms } from "../rollup/terms/KnownTerms.ts"
 import { termsBeside, termsReader } from "../rollup/terms/TermsFile.ts"
@@ -19,7 +21,7 @@ import { followSettleWithin, settleWithinBeside } from "../rollup/watch/SettleWi
 import { type Status, statusJson } from "../rollup/watch/Status.ts"
 import { startWatch } from "../rollup/watch/Watch.ts"
 import { makeWatcher, type WatchOptions } from "../rollup/watch/Watcher.ts"
-import { plainLine, toStderr, withLog } from "./log.ts"
+import { plainLine, toStderr, withLog, withServerLog } from "./log.ts"
 import { hostFlag, hostNamesFlag, portFlag } from "./serverFlags.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { fitted, watchLines } from "./watchLines.ts"
@@ -102,13 +104,16 @@ export const watch = Command.make(
       const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined
       if (page !== undefined) yield* Effect.logInfo(`serves the rollup's page at ${page}`)
       yield* tellServiceManager
-      const statuses = Stream.fromEffectSchedule(status, Schedule.spaced("500 millis"))
+      const statuses = Stream.fromEffectSchedule(status, Schedule.spaced("500 millis")).pipe(
+        Stream.filter(() => !isBackedUp(process.stdout))
+      )
       yield* isLive ? showLive(statuses, page) : showLines(statuses, json)
     })
-    // The log would repeat the alarms of a single reading, and tear the live view.
-    const logged = withLog(once || isLive ? "None" : "Info", (line) => toStderr(plainLine(line)))
     const speaking = Effect.provideService(CurrentSpeaker, { program: "watch", hasSource: join.source !== undefined })
-    yield* run.pipe(Effect.scoped, Effect.provide(Alarms.layer), speaking, logged)
+    const watching = run.pipe(Effect.scoped, Effect.provide(Alarms.layer), speaking)
+    if (!once && !isLive) return yield* withServerLog(false)(watching)
+    // The log would repeat the alarms of a single reading, and tear the live view. A mere view ends with its terminal.
+    yield* withLog("None", (line) => toStderr(plainLine(line)))(Option.isSome(port) ? lasting(watching) : watching)
   })
 ).pipe(
   Command.withExamples([

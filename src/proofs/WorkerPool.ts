@@ -6,6 +6,7 @@
  */
 import { Deferred, Effect, Queue, Schema, type Scope } from "effect"
 import { Worker } from "node:worker_threads"
+import { leaveDeletedFolder } from "../platform/process/Folders.ts"
 
 /** What a worker's script posts: `Ready` once, then for each job any number of `Progress` and one `Done` or `Refused`. */
 export type FromWorker<Reply> =
@@ -199,6 +200,7 @@ const takeNow = <A>(queue: Queue.Queue<A>): A | undefined => {
 /** A thread that has said it is ready; terminated with the scope. */
 const startThread = <Reply>(options: PoolOptions, index: number): Effect.Effect<Thread<Reply>, WorkerLost, Scope.Scope> =>
   Effect.gen(function*() {
+    leaveDeletedFolder()
     const thread = yield* Effect.acquireRelease(
       Effect.sync((): Thread<Reply> => ({
         worker: new Worker(options.script, {

@@ -10,6 +10,7 @@ import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Duration, Effect, identity, Layer, Option, Schema, Stream, Struct } from "effect"
 import { HttpClient, HttpClientRequest, type HttpClientResponse } from "effect/http"
 import { type AgentOptions, globalAgent } from "node:http"
+import { limitAgeIn } from "../../platform/net/ConnectionAge.ts"
 import { createGunzip } from "node:zlib"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Header } from "../../domain/Block.ts"
@@ -187,9 +188,14 @@ const { proxyEnv } = (globalAgent as { readonly options?: AgentOptions }).option
  */
 export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttpOptions({ proxyEnv })
 
-/** The same for many requests to one server: it keeps its connections. */
+const keptAgents = Effect.tap(
+  NodeHttpClient.makeAgent({ proxyEnv, keepAlive: true }),
+  ({ http, https }) => Effect.sync(() => [http, https].forEach(limitAgeIn))
+)
+
+/** The same for many requests to one server: it keeps its connections for a while. */
 export const layerKeptHttp: Layer.Layer<HttpClient.HttpClient> = Layer.fresh(
-  NodeHttpClient.layerNodeHttpOptions({ proxyEnv, keepAlive: true })
+  Layer.provide(NodeHttpClient.layerNodeHttpNoAgent, Layer.effect(NodeHttpClient.HttpAgent, keptAgents))
 )
 
 /** The ledger behind one URL or several, over the network. */

@@ -31,6 +31,8 @@ const limitedServer = ({ connections, evicts = false, silence = 0 }: ListenerLim
     maxRequestsPerSocket: 1,
     timeout: silence
   }).on("dropRequest", (_, socket) => socket.destroy()).on("connection", admitFairly(evicts ? connections : Infinity))
+    // The system may fail to accept a connection, as when it lacks memory. The server listens on.
+    .on("error", () => {})
 
 /** What routes may use. */
 export type RouteServices = HttpRouter.HttpRouter | HttpPlatform.HttpPlatform | Etag.Generator | FileSystem.FileSystem | Path.Path

@@ -1,7 +1,7 @@
 /**
  * Where this package is, and where it keeps what it builds.
  */
-import { accessSync, constants, statSync } from "node:fs"
+import { accessSync, constants, realpathSync, statSync } from "node:fs"
 import { homedir, tmpdir } from "node:os"
 import { join, sep } from "node:path"
 import { fileURLToPath } from "node:url"
@@ -18,6 +18,15 @@ export const homeFolder = (): string => {
     return homedir()
   } catch {
     return "/"
+  }
+}
+
+/** Node starts no worker thread once the working directory is deleted, as a new release's installation may do. */
+export const leaveDeletedFolder = (): void => {
+  try {
+    realpathSync.native(".")
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") process.chdir("/")
   }
 }
 

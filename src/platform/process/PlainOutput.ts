@@ -4,6 +4,7 @@
 import { Console, Effect, Logger } from "effect"
 import { format } from "node:util"
 import { escapeControls, withPlainTexts } from "../errors/PlainText.ts"
+import { isBackedUp } from "./StandardStreams.ts"
 
 export const withPlainConsole = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Console.consoleWith((console) =>
@@ -15,6 +16,7 @@ export const withPlainConsole = <A, E, R>(program: Effect.Effect<A, E, R>): Effe
   )
 
 const plainLogger: Logger.Logger<unknown, void> = Logger.make((entry) => {
+  if (isBackedUp(process.stdout) || isBackedUp(process.stderr)) return
   Logger.defaultLogger.log({ ...entry, message: withPlainTexts(entry.message) })
 })
 

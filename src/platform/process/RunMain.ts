@@ -7,7 +7,10 @@ import { Cause, Console, Effect, Exit, PlatformError, Runtime, type Scope } from
 import { innermostReason } from "../errors/InnermostReason.ts"
 import { causesOf, systemFault } from "../errors/SystemFault.ts"
 import { plainParagraph } from "../errors/PlainText.ts"
+import { limitAgeInFetch } from "../net/ConnectionAge.ts"
+import { outliveTerminal } from "./Lasting.ts"
 import { withPlainOutput } from "./PlainOutput.ts"
+import { guardStandardStreams } from "./StandardStreams.ts"
 
 /**
  * Describes a system fault that the user can fix, such as an unusable file or a full disk, in one sentence. Returns undefined for other
@@ -48,9 +51,15 @@ const explainFailure = (program: string, cause: Cause.Cause<unknown>): string =>
 export const reportFailure = (program: string, mask = (message: string) => message) => (cause: Cause.Cause<unknown>) =>
   Cause.hasInterruptsOnly(cause) ? Effect.void : Console.error(plainParagraph(mask(explainFailure(program, cause))))
 
-/** Runs a program until it ends or is told to stop. Ends the process with an exit code that says whether its user can fix the error. */
-export const runMain = <E>(program: Effect.Effect<unknown, E, NodeServices.NodeServices | Scope.Scope>): void =>
-  NodeRuntime.runMain(program.pipe(Effect.tapCause(reportFailure("this program")), Effect.scoped, withPlainOutput, Effect.provide(NodeServices.layer)), {
+/**
+ * Runs a program until it ends or is told to stop. Ends the process with an exit code that says whether its user can fix the error.
+ * The program goes on when its output fails or its terminal closes.
+ */
+export const runMain = <E>(program: Effect.Effect<unknown, E, NodeServices.NodeServices | Scope.Scope>): void => {
+  guardStandardStreams("this program")
+  const prepared = Effect.andThen(Effect.andThen(outliveTerminal, limitAgeInFetch), program)
+  NodeRuntime.runMain(prepared.pipe(Effect.tapCause(reportFailure("this program")), Effect.scoped, withPlainOutput, Effect.provide(NodeServices.layer)), {
     disableErrorReporting: true,
     teardown: (exit, onExit) => onExit(exitCode(exit))
   })
+}

@@ -4,13 +4,17 @@
  */
 import { Duration, Effect, Schedule, type Scope } from "effect"
 import { spawn } from "node:child_process"
+import { once } from "node:events"
+import { innermostReason } from "../errors/InnermostReason.ts"
+
+/** In milliseconds. `systemd-notify` itself waits five seconds for systemd's receipt, but without a limit for a full socket. */
+const notifyWithin = 6_000
 
 const notify = (message: string): Effect.Effect<void> =>
-  Effect.callback<void>((resume) => {
-    const child = spawn("systemd-notify", [message], { stdio: "ignore" })
-    child.once("error", ({ message }) => resume(Effect.logWarning(`systemd cannot be notified: ${message}`)))
-    child.once("close", () => resume(Effect.void))
-  })
+  Effect.tryPromise(() => once(spawn("systemd-notify", [message], { stdio: "ignore", timeout: notifyWithin, killSignal: "SIGKILL" }), "close")).pipe(
+    Effect.catch((error) => Effect.logWarning(`systemd cannot be notified: ${innermostReason(error)}`)),
+    Effect.asVoid
+  )
 
 /**
  * Tells systemd that the program is ready, and then regularly that it still answers, until the scope closes. systemd restarts a program that has

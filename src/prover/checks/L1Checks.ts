@@ -90,7 +90,7 @@ export const accountCheck = (urls: Urls, account: Address): Check<Scope.Scope> =
   needs: "L1",
   look: Effect.match(takeMachineLock(`node-${account}-${firstHost(urls)}`), {
     onSuccess: (taken) => taken ? undefined : { _tag: "AccountShared", account },
-    onFailure: ({ message }) => ({ _tag: "FileUnusable", problem: message, cure: "Fix the temporary folder, or name another one in `TMPDIR`." })
+    onFailure: ({ message }) => ({ _tag: "StepFailing", step: "check that no other node on this machine has its account", failure: message })
   })
 })
 

@@ -164,10 +164,10 @@ export const watchNode = (
   const onL1 = Effect.gen(function*() {
     // One provider of the right chain is enough to go on. The others are checked when they answer.
     yield* awaitSound({ ...providers, look: Effect.map(providers.look, (found) => found?._tag === "ProviderFailing" ? undefined : found) })
-    if (!shared) yield* awaitSound(accountCheck(l1.url, sender))
+    const alone = shared ? Effect.void : awaitSound(accountCheck(l1.url, sender))
     const checks = proverChecks(l1, deployment, l1.prover?.account ?? sender)
     const prover = Effect.forEach([...checks, ...leadChecks(config, deployment, sender)], keepWatching, together)
-    yield* Effect.all([awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
+    yield* Effect.all([alone, awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
   })
   const watchPeers = Effect.flatMap(peerIdOf(config), (peerId) => {
     return keepWatching(following(({ bootstrap }) => peersCheck(gossip && { ...gossip, bootstrap }, peerId)))

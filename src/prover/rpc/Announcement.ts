@@ -1,16 +1,21 @@
 /**
  * Publishes an address in a file while a service is reachable.
  */
-import { Effect, FileSystem, type PlatformError, type Scope } from "effect"
+import { Effect, FileSystem, type Scope } from "effect"
+import { reasonOf } from "../../platform/errors/SystemFault.ts"
 
-/** Writes a file atomically, and deletes it when the scope closes. After `kill -9` the file remains, and the next start replaces it. */
+/**
+ * Writes a file atomically, and deletes it when the scope closes. After `kill -9` the file remains, and the next start replaces it.
+ * Only commands read it, so the service goes on if it cannot be written.
+ */
 export const announceIn = Effect.fnUntraced(function*(
   file: string,
   text: string
-): Effect.fn.Return<void, PlatformError.PlatformError, FileSystem.FileSystem | Scope.Scope> {
+): Effect.fn.Return<void, never, FileSystem.FileSystem | Scope.Scope> {
   const fs = yield* FileSystem.FileSystem
   const temporary = `${file}.tmp`
-  yield* fs.writeFileString(temporary, text)
-  yield* fs.rename(temporary, file)
+  yield* Effect.andThen(fs.writeFileString(temporary, text), fs.rename(temporary, file)).pipe(
+    Effect.catch((error) => Effect.logWarning(`commands may not find this node, because it cannot write ${file}: ${reasonOf(error)}`))
+  )
   yield* Effect.addFinalizer(() => Effect.ignore(fs.remove(file)))
 })

@@ -33,7 +33,7 @@ A command that fails says what failed, why, and what to do.
 
 | exit code | means |
 | --- | --- |
-| 2 | an error that you can fix |
+| 2 | an error that you can fix, also a full disk that took only a part of the output |
 | 1 | a retry may help: L1, a database or an operator's first host does not answer. Or lignum has a defect, which you should report |
 
 A running node does not exit when L1, the ledger or its database fails. It raises an alarm:
