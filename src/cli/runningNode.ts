@@ -43,8 +43,13 @@ export const publishedIn = Effect.fnUntraced(function*(data: string) {
 
 /** The address of the configured node. Without a data folder, it is the usual one. */
 const published = Effect.fnUntraced(function*(given: Configuration) {
-  const data = valueAt(merged(yield* readConfigurationSources(given)), "data")
-  return typeof data === "string" ? yield* publishedIn(data) : usualUrl
+  const config = merged(yield* readConfigurationSources(given))
+  const data = valueAt(config, "data")
+  if (typeof data !== "string") return usualUrl
+  const port = String(valueAt(config, "api.port") ?? usualPort)
+  // The API of a cluster may be on another host of this machine, which has another folder.
+  const isShared = valueAt(config, "cluster") !== undefined && port !== "0"
+  return yield* isShared ? Effect.orElseSucceed(publishedIn(data), () => `http://${usualApi.host}:${port}`) : publishedIn(data)
 })
 
 /** Whether the configured node would listen at the usual port. If not, the node at that port is another one. */

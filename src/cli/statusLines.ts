@@ -4,11 +4,11 @@
 import sliceAnsi from "slice-ansi"
 import { explainPeers } from "../prover/api/explainPeers.ts"
 import type { NodeState } from "../prover/api/NodeState.ts"
-import { alarmLines, bold, dim, marked, section, yellow } from "../platform/monitor/Terminal.ts"
+import { alarmLines, bold, dim, green, marked, section, yellow } from "../platform/monitor/Terminal.ts"
 import { chainLine, childMark, provingLine } from "../prover/api/TerminalParts.ts"
 import { heightText, kindText, unitFor } from "../domain/BatchWords.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
-import { asFarAsKnown, lacksL1, lacksLedger, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
+import { asFarAsKnown, hostText, lacksDatabase, lacksL1, lacksLedger, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
 import { type Profit, totalGas } from "../domain/outbox/Profit.ts"
 import { moment } from "./output.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
@@ -91,12 +91,22 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
   )
 ]
 
+const hostLines = ({ node: { hosts = [], version } }: NodeState): ReadonlyArray<string> => {
+  const width = Math.max(...hosts.map(({ name }) => name.length))
+  const lines = hosts.map((host) => {
+    const text = `${host.name.padEnd(width)}  ${hostText(host)}`
+    if (host.goneSince !== null) return yellow(`✗ ${text}, gone since ${moment(host.goneSince)} UTC`)
+    return `${green("●")} ${text}${host.version === version ? "" : dim(`  lignum ${host.version ?? "0.5.0 or earlier"}`)}`
+  })
+  return section("hosts", lines)
+}
+
 /** The state as lines of a terminal, at a time in milliseconds since 1970. */
 export const statusLines = (reported: NodeState, now: number, columns: number): ReadonlyArray<string> => {
   const state = withPlainTexts(reported)
   const { node: { roles }, peers } = state
   const fit = (line: string) => sliceAnsi(line, 0, columns)
-  const isOutdated = lacksL1(state.node) || lacksLedger(state.node)
+  const isOutdated = lacksL1(state.node) || lacksLedger(state.node) || lacksDatabase(state.node)
   const details = [
     ...isOutdated ? [yellow(`${asFarAsKnown(state.node, "The last state")}:`)] : [],
     ...chainLines(state, columns),
@@ -106,6 +116,6 @@ export const statusLines = (reported: NodeState, now: number, columns: number): 
     ...section("peers", peers === null ? unknown : [explainPeers(peers)]),
     ...section("roles", [roles.map(childMark).join("  ")])
   ]
-  // Alarms are not cut, because they end with the command to run.
-  return [fit(verdictLine(state, now)), ...alarmLines(state.node.alarms), "", ...details.map(fit)]
+  // Alarms are not cut, because they end with the command to run. Nor are hosts, whose last role is often the settler.
+  return [fit(verdictLine(state, now)), ...alarmLines(state.node.alarms), "", ...details.map(fit), ...hostLines(state)]
 }

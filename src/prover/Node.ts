@@ -44,12 +44,12 @@ type RpcEndpoint = Parameters<typeof SocketTransport.listening>[0]
 const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
   Effect.fnUntraced(function*(control: Control | undefined, deployment: Deployment) {
     // A single node always has a signer.
-    const { costs, gossip, ports, serve } = control!
+    const { attend, costs, gossip, ports, serve } = control!
     yield* expectStoreOf(deployment, data)
     const clients = Layer.provideMerge(connectRoles, MemoryTransport.layer)
     const roles = Context.merge(ports, yield* Layer.build(Layer.merge(gossip, clients)))
     const { changes } = yield* Effect.provideContext(startRoles(), roles)
-    const node = yield* Effect.provideContext(serve(api, changes, setCosts(costs)), roles)
+    const node = yield* Effect.provideContext(Effect.tap(serve(api, { changes }, setCosts(costs)), attend), roles)
     const connect = Effect.succeed(Context.add(roles, NodeService, node))
     if (rpc === undefined) return { address: undefined, connect }
     const { address, transport } = yield* SocketTransport.listening(rpc)

@@ -37,6 +37,21 @@ describe("lignum status", () => {
     assert.match(text, /settler ↻2/)
   })
 
+  it("lists a cluster's hosts with their roles, and warns when the spare is gone", () => {
+    const host = (name, kinds, roles = [], more = {}) => ({ name, kinds, roles, version: state.node.version, goneSince: null, ...more })
+    const withHosts = (...hosts) => textOf({ ...state, node: { ...state.node, alarms: [], hosts } }, 100_000, 40)
+    const holder = host("one", ["control", "prover"], ["checkpoint-watcher", "settler"])
+    const text = withHosts(holder, host("two", ["control"], [], { version: null }), host("gpu", ["prover"], [], { goneSince: 0 }))
+    assert.match(text, /^● all is well/)
+    assert.deepStrictEqual(text.split("\n").slice(-3), [
+      "hosts     ● one  control and prover: checkpoint-watcher, settler",
+      "          ● two  control: spare  lignum 0.5.0 or earlier",
+      "          ✗ gpu  prover, gone since 1970-01-01 00:00:00 UTC"
+    ])
+    assert.match(withHosts(holder, host("two", ["control"], [], { goneSince: 0 })), /^▲ running, without a spare control host/)
+    assert.match(withHosts(), /^▲ waiting for the database/)
+  })
+
   it("says which figures are unknown or outdated", () => {
     assert.match(textOf(startingState, 1_000, 120), /^profit +not known yet\nearnings +not known yet$/m)
     const alarms = [{ ...state.node.alarms[0], code: "L1Unavailable" }]

@@ -2,7 +2,7 @@
  * Asks a running node through its HTTP API.
  */
 import { Effect, Option, type Redacted, Runtime, Schema, Stream } from "effect"
-import { HttpClient, HttpClientRequest } from "effect/http"
+import { HttpClient, HttpClientRequest, HttpClientResponse } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import type { ProofId } from "../../domain/Hash.ts"
@@ -21,13 +21,33 @@ export class NodeSilent extends Schema.TaggedError<NodeSilent>()("NodeSilent", {
 }
 
 /** The node's roles do not run yet. */
-class NodeStarting extends Schema.TaggedError<NodeStarting>()("NodeStarting", { url: Schema.String }) {
+class NodeStarting extends Schema.TaggedError<NodeStarting>()("NodeStarting", {
+  url: Schema.String,
+  /** The alarms that hold the start up, each with its cure. */
+  alarms: Schema.Array(Schema.String)
+}) {
   override readonly [Runtime.errorExitCode] = 1
 
   override get message() {
+    if (this.alarms.length > 0) return ["the node is starting: it has these alarms meanwhile.", ...this.alarms].join("\n")
     return `the node is starting: run this again in a few seconds, or see what it waits for at ${this.url}/readyz`
   }
 }
+
+const Readiness = Schema.Struct({
+  reasons: Schema.Array(Schema.Struct({ code: Schema.String, message: Schema.String, cure: Schema.String }))
+})
+
+/** Asks a starting node what it waits for. */
+const explainStart = (url: string): Effect.Effect<NodeStarting> =>
+  HttpClient.get(new URL("/readyz", url), { acceptJson: true }).pipe(
+    Effect.flatMap(HttpClientResponse.schemaBodyJson(Readiness)),
+    Effect.map(({ reasons }) => reasons.flatMap(({ code, cure, message }) => code === "NotReady" ? [] : [`${message}. ${cure}`])),
+    Effect.timeout("5 seconds"),
+    Effect.orElseSucceed(() => []),
+    Effect.map((alarms) => new NodeStarting({ url: new URL(url).origin, alarms })),
+    Effect.provide(PasswordClient.layer)
+  )
 
 /** The token's file has changed since the node started. Nothing was changed. */
 class TokenRefused extends Schema.TaggedError<TokenRefused>()("TokenRefused", { url: Schema.String }) {
@@ -48,7 +68,9 @@ export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
   Effect.map(HttpApiClient.make(Api, { baseUrl: url, transformClient: withToken(token) }), (api) => {
     const { origin } = new URL(url)
     const unanswered = (error: unknown) =>
-      error instanceof NotReady ? new NodeStarting({ url: origin }) : new NodeSilent({ url: origin, reason: innermostReason(error) })
+      error instanceof NotReady ? new NodeStarting({ url: origin, alarms: [] }) : new NodeSilent({ url: origin, reason: innermostReason(error) })
+    const explained = (error: unknown): Effect.Effect<never, NodeStarting | NodeSilent> =>
+      error instanceof NotReady ? Effect.flatMap(explainStart(url), Effect.fail) : Effect.fail(unanswered(error))
     const refused = (error: unknown) => {
       return error instanceof TokenMissing ? new TokenRefused({ url: origin }) : unanswered(error)
     }
@@ -68,12 +90,12 @@ export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
           Effect.catchTag("Unknown", () => Effect.succeedNone),
           Effect.mapError(unanswered)
         ),
-      state: Effect.mapError(api.state(), unanswered),
+      state: Effect.catch(api.state(), explained),
       /** What the node knows about the update that proved a block. */
       updateOf: (block: BlockNumber) => Effect.mapError(api.update({ params: { block } }), unanswered),
       /** The node's state, then after every change. Ends when the connection does. */
       states: Stream.unwrap(api.events({ headers: {} })).pipe(
-        Stream.mapError(unanswered),
+        Stream.catch((error) => Stream.fromEffect(explained(error))),
         Stream.scan((): NodeState | undefined => undefined, (state, { data, event }) => afterChange(state, { data, event } as StateChange)),
         Stream.filter((state) => state !== undefined)
       )

@@ -10,7 +10,8 @@ import { listenHttp, type RouteServices } from "../../platform/net/HttpListener.
 import type { Address } from "../../platform/net/SecureSocket.ts"
 import { probes } from "../../platform/monitor/Probes.ts"
 import { refusalOf, securityHeaders } from "../../platform/monitor/RequestGuard.ts"
-import { activeAlarm } from "../../platform/monitor/Health.ts"
+import { activeAlarm, isBlocking, type ShownAlarm } from "../../platform/monitor/Health.ts"
+import { conditionFamily, formatMetrics, metricsType, processFamilies } from "../../platform/monitor/Metrics.ts"
 import { NotReady } from "./Api.ts"
 
 /** A client that stops reading is disconnected after a minute. It can resume. */
@@ -49,6 +50,13 @@ const guard = (hostNames: ReadonlyArray<string>) =>
         : Effect.succeed(refuse(403, { _tag: "Forbidden", message: `the request is refused, because ${refusal.reason}`, cure: refusal.cure }))
     }).pipe(Effect.map((response) => HttpServerResponse.setHeaders(explain(response), securityHeaders))), { global: true })
 
+/** Without a blocking alarm, a start that hangs shows only in that Prometheus cannot read the metrics. */
+const startMetrics = (alarms: ReadonlyArray<ShownAlarm>) => {
+  if (!alarms.some(isBlocking)) return Effect.succeed(refuse(503, starting))
+  const text = formatMetrics({ lignum_condition: conditionFamily(() => alarms), ...processFamilies }, undefined)
+  return Effect.map(text, (body) => HttpServerResponse.text(body, { contentType: metricsType }))
+}
+
 type Routes = Layer.Layer<never, never, RouteServices>
 
 /** A job's id has several hashes, so it is longer than the 100 characters that the router allows by default. */
@@ -80,7 +88,11 @@ export const openApiPort = Effect.fnUntraced(function*(
   { host, hostNames, port }: ApiAddress,
   alarms: Effect.Effect<ReadonlyArray<Alarm>> = Effect.succeed([])
 ): Effect.fn.Return<ApiPort, PortNotOpened, Scope.Scope> {
-  const onlyProbes = yield* handlerOf(probes(Effect.map(alarms, (all) => ({ starting: starting.message, alarms: all.map(activeAlarm) }))))
+  const active = Effect.map(alarms, (all) => all.map(activeAlarm))
+  const onlyProbes = yield* handlerOf(Layer.merge(
+    probes(Effect.map(active, (all) => ({ starting: starting.message, alarms: all }))),
+    HttpRouter.add("GET", "/metrics", Effect.flatMap(active, startMetrics))
+  ))
   let handler: typeof onlyProbes = Effect.orElseSucceed(onlyProbes, () => refuse(503, starting))
   const routes = Layer.merge(HttpRouter.add("*", "/*", Effect.orDie(Effect.suspend(() => handler))), guard([host, ...hostNames]))
   const listening = yield* Scope.fork(yield* Effect.scope)

@@ -122,10 +122,11 @@ const authorised = (token: Secret) => {
   })
 }
 
-const healthOf = (log: EventLog) =>
-  Effect.map(
+const healthOf = (log: EventLog, waitsFor: Effect.Effect<string | undefined>) =>
+  Effect.zipWith(
     log.state,
-    (state): Health => Option.isNone(state) ? { starting: starting.message, alarms: [] } : { starting: undefined, alarms: state.value.node.alarms }
+    waitsFor,
+    (state, why): Health => Option.isNone(state) ? { starting: starting.message, alarms: [] } : { starting: why, alarms: state.value.node.alarms }
   )
 
 const metrics = (log: EventLog) =>
@@ -141,10 +142,12 @@ const metrics = (log: EventLog) =>
  * Serves the API at an open port until the scope closes.
  *
  * @param token that actions need
+ * @param waitsFor says why the process is not ready, before an alarm does
  */
 export const serveApi = Effect.fnUntraced(function*(
   port: ApiPort,
-  token: Secret
+  token: Secret,
+  waitsFor: Effect.Effect<string | undefined> = Effect.undefined
 ): Effect.fn.Return<void, never, Roles | NodeService | Jobs | Store | LedgerSource | Scope.Scope> {
   const services = yield* Effect.context<Roles | NodeService | Jobs | Store>()
   const log = yield* makeEventLog(withDebugLog(nodeChanges))
@@ -153,5 +156,5 @@ export const serveApi = Effect.fnUntraced(function*(
     Layer.provide([explained, authorised(token), JobsDesk.layer]),
     Layer.provide(Layer.succeedContext(services))
   )
-  yield* port.serve(Layer.mergeAll(api, probes(healthOf(log)), HttpRouter.add("GET", "/metrics", metrics(log)), pageRoutes(nodePage, ["/*"])))
+  yield* port.serve(Layer.mergeAll(api, probes(healthOf(log, waitsFor)), HttpRouter.add("GET", "/metrics", metrics(log)), pageRoutes(nodePage, ["/*"])))
 })

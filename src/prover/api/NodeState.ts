@@ -29,6 +29,20 @@ export const ActiveAlarm = Schema.Struct({
   since: Time
 }).annotate({ identifier: "ActiveAlarm" })
 
+/** A host of a cluster. */
+export const ClusterHost = Schema.Struct({
+  name: Schema.String,
+  /** The version of lignum, or `null` for 0.5.0 and earlier ones. */
+  version: Schema.NullOr(Schema.String),
+  /** What it was started for. Of a host without a version, only what it does now is known. */
+  kinds: Schema.Array(Schema.Literals(["control", "prover"])),
+  /** The control roles that it runs. */
+  roles: Schema.Array(Schema.String),
+  /** When it was last heard of, in milliseconds since 1970, or `null` while it runs. */
+  goneSince: Schema.NullOr(Schema.Finite)
+}).annotate({ identifier: "ClusterHost" })
+export type ClusterHost = typeof ClusterHost.Type
+
 /** The node itself. */
 export const NodeSection = Schema.Struct({
   account: Address,
@@ -38,7 +52,9 @@ export const NodeSection = Schema.Struct({
   /** The roles and workers in the order in which they are started. */
   roles: Schema.Array(ChildStatus),
   /** Oldest first. */
-  alarms: Schema.Array(ActiveAlarm)
+  alarms: Schema.Array(ActiveAlarm),
+  /** Only in a cluster: its hosts by name. Empty while the database does not work. */
+  hosts: Schema.optionalKey(Schema.Array(ClusterHost))
 }).annotate({ identifier: "NodeSection" })
 
 /** The rollup's chain, from the newest block down to what L1 knows. */

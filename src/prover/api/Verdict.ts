@@ -3,21 +3,32 @@
  */
 import type { Profit } from "../../domain/outbox/Profit.ts"
 import { counted, isBlocking, type Verdict } from "../../platform/monitor/Health.ts"
-import type { NodeState } from "./NodeState.ts"
+import type { ClusterHost, NodeState } from "./NodeState.ts"
 
 type Node = NodeState["node"]
 type Settling = Pick<NonNullable<NodeState["settling"]>, "isPhaseUnknown" | "phase">
 type Earnings = NonNullable<NodeState["earnings"]>
 
 /** @param knowsChain whether the node has read L1 and has begun to plan */
-export const verdictOf = ({ alarms, roles }: Pick<Node, "alarms" | "roles">, knowsChain: boolean): Verdict => {
+export const verdictOf = ({ alarms, roles, ...cluster }: Pick<Node, "alarms" | "hosts" | "roles">, knowsChain: boolean): Verdict => {
   const blocking = alarms.filter(isBlocking).length
   if (blocking > 0) return { level: "blocked", text: `blocked by ${counted(blocking, "problem")}` }
   if (alarms.length > 0) return { level: "warning", text: `running, with ${counted(alarms.length, "warning")}` }
+  if (lacksDatabase(cluster)) return { level: "warning", text: "waiting for the database" }
   const down = roles.filter(({ state }) => state !== "running")
   const failed = down.filter(({ lastFailure }) => lastFailure !== null).map(({ name }) => name)
   if (failed.length > 0) return { level: "warning", text: `restarting ${failed.join(", ")}` }
-  return down.length > 0 || !knowsChain ? { level: "starting", text: "starting" } : { level: "well", text: "all is well" }
+  if (down.length > 0 || !knowsChain) return { level: "starting", text: "starting" }
+  const control = (cluster.hosts ?? []).filter(({ kinds }) => kinds.includes("control"))
+  const lacksSpare = control.length > 1 && control.filter(({ goneSince }) => goneSince === null).length < 2
+  return lacksSpare ? { level: "warning", text: "running, without a spare control host" } : { level: "well", text: "all is well" }
+}
+
+/** What a host of a cluster is for, and which roles it runs. */
+export const hostText = ({ goneSince, kinds, roles }: ClusterHost): string => {
+  const kind = kinds.join(" and ") || "host"
+  if (goneSince !== null || !kinds.includes("control")) return kind
+  return `${kind}: ${roles.join(", ") || "spare"}`
 }
 
 /** Whether the node cannot read the ledger, so that the rollup may have blocks which it does not know. */
@@ -26,9 +37,12 @@ export const lacksLedger = ({ alarms }: Pick<Node, "alarms">): boolean => alarms
 /** Whether the node cannot read L1, so that more may be settled than it knows. */
 export const lacksL1 = ({ alarms }: Pick<Node, "alarms">): boolean => alarms.some(({ code }) => code === "L1Unavailable" || code === "L1Unreadable")
 
-/** Says what a statement is worth while the node cannot read the ledger or L1. */
-export const asFarAsKnown = (node: Pick<Node, "alarms">, statement: string): string => {
-  const lacking = [...lacksLedger(node) ? ["the ledger"] : [], ...lacksL1(node) ? ["L1"] : []]
+/** Whether a host cannot use its database, so that it hears nothing of the roles. */
+export const lacksDatabase = ({ hosts }: Pick<Node, "hosts">): boolean => hosts?.length === 0
+
+/** Says what a statement is worth while the node cannot read the ledger, L1 or the cluster's database. */
+export const asFarAsKnown = (node: Pick<Node, "alarms" | "hosts">, statement: string): string => {
+  const lacking = [...lacksLedger(node) ? ["the ledger"] : [], ...lacksL1(node) ? ["L1"] : [], ...lacksDatabase(node) ? ["its database"] : []]
   return lacking.length === 0 ? statement : `${statement}, as far as the node knows without ${lacking.join(" and ")}`
 }
 

@@ -51,7 +51,8 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       chainId: node.chainId,
       startedAt: node.startedAt,
       roles: node.roles,
-      alarms: node.alarms.map(activeAlarm)
+      alarms: node.alarms.map(activeAlarm),
+      ...node.hosts && { hosts: node.hosts }
     },
 
   chain: ({ l1, planner, settledHeight }) =>

@@ -3,6 +3,7 @@
  * operator's from the database.
  */
 import { Effect, type FileSystem, Layer, Option, Redacted, Struct, SubscriptionRef } from "effect"
+import { existsSync } from "node:fs"
 import { hostname } from "node:os"
 import { openSigner, type Signer } from "../../chains/l1/account/Signer.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
@@ -10,8 +11,8 @@ import { layerMovingLedger } from "../../chains/ledger/MovingLedger.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
-import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
+import type { ApiAddress } from "../api/ApiPort.ts"
 import { databaseCheck } from "../checks/DatabaseCheck.ts"
 import { awaitSound } from "../checks/Watch.ts"
 import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "../node/buildNode.ts"
@@ -22,32 +23,38 @@ import { NodeRpcs, NodeService, type Reprice } from "../node/NodeService.ts"
 import { connectNode } from "../node/ProverNode.ts"
 import { serveRole } from "../rpc/RoleService.ts"
 import { Database } from "../store/Database.ts"
+import { keepApi, showingAlarms } from "./HostApi.ts"
 import { type HostSettings, HostUnfit } from "./HostSettings.ts"
-import { RoleStatus } from "./RoleStatus.ts"
+import { signRoster } from "./Roster.ts"
 import * as SharedConfig from "./SharedConfig.ts"
 import { type ControlChild, openHostDatabase, startHost } from "./startHost.ts"
 
 type Operator = SharedConfig.SharedConfig
 
 /** Serves the node as a whole. Like a role, this child runs on one control host at a time, and takes its ports along. */
-const nodeChild = ({ data }: HostSettings, { api }: Operator, { serve }: Control): ControlChild<FileSystem.FileSystem> => ({
-  name: "node",
-  start: Effect.gen(function*() {
-    const { changes } = yield* RoleStatus
-    const database = yield* Database
-    const reprice: Reprice = (price) => Effect.provideService(SharedConfig.reprice(price), Database, database)
-    const node = yield* serve(yield* openApi(api, data), changes, reprice)
-    yield* Effect.provideService(Layer.build(serveRole("node", NodeRpcs, NodeService)), NodeService, node)
-    return Effect.never
-  })
+const nodeChild = Effect.fnUntraced(function*({ data }: HostSettings, { api }: Operator, { attend, serve }: Control) {
+  const database = yield* Database
+  const reprice: Reprice = (price) => Effect.provideService(SharedConfig.reprice(price), Database, database)
+  const holdApi = yield* keepApi((parts) => Effect.flatMap(openApi(api, data), (port) => serve(port, parts, reprice)))
+  const child: ControlChild<FileSystem.FileSystem> = {
+    name: "node",
+    start: Effect.gen(function*() {
+      const node = yield* Effect.tap(holdApi, attend)
+      yield* Effect.provideService(Layer.build(serveRole("node", NodeRpcs, NodeService)), NodeService, node)
+      return Effect.never
+    })
+  }
+  return child
 })
 
 /** Joins the cluster, which decides where the roles run. */
 const start = Effect.fnUntraced(function*<E>(settings: HostSettings, operator: Operator, signer: Signer | undefined, options: NodeOptions<E>) {
+  yield* SharedConfig.stayWith(operator)
   const addresses = yield* SubscriptionRef.make(addressesIn(operator))
   yield* superviseLoops({ "follower of the addresses": SharedConfig.followAddresses(addresses) })
   const { data, proving, roles } = settings
   const proves = roles.includes("prover")
+  yield* signRoster(settings.name, { controls: roles.includes("control"), proves })
   const plan = {
     ...options,
     operator,
@@ -61,7 +68,7 @@ const start = Effect.fnUntraced(function*<E>(settings: HostSettings, operator: O
   }
   const place = Effect.fnUntraced(function*(given: Control | undefined) {
     if (given !== undefined) yield* superviseLoops({ "follower of the costs": SharedConfig.followCosts(given.costs) })
-    const control = given && { ...given, beside: [nodeChild(settings, operator, given)] }
+    const control = given && { ...given, beside: Effect.all([nodeChild(settings, operator, given)]) }
     const { address, cluster } = yield* startHost({ ...settings, secret: operator.clusterSecret, proves, control })
     const clients = Layer.merge(connectNode, layerMovingLedger(ledgerUrls(addresses)))
     return { address, connect: Effect.provideContext(Layer.build(clients), cluster) }
@@ -69,9 +76,17 @@ const start = Effect.fnUntraced(function*<E>(settings: HostSettings, operator: O
   return yield* buildNode(plan, Effect.succeed(operator.deployment), place)
 })
 
-/** Waits until the database answers, because a host may boot before its Postgres. Only the log can show that wait. */
-const awaitDatabase = ({ database, name }: HostSettings) =>
-  Effect.andThen(Effect.provide(awaitSound(databaseCheck(database)), Alarms.layer), openHostDatabase(database, name))
+/**
+ * Waits until the database answers, because a host may boot before its Postgres.
+ *
+ * @param api where to show that wait. A host that joins has no address for that until it has read the database.
+ */
+const awaitDatabase = Effect.fnUntraced(function*({ data, database, name, roles }: HostSettings, api?: ApiAddress) {
+  const folder = data !== undefined && existsSync(data) ? data : undefined
+  const open = api !== undefined && roles.includes("control") ? openApi(api, folder) : Effect.void
+  yield* showingAlarms(awaitSound(databaseCheck(database)), open)
+  return yield* openHostDatabase(database, name)
+})
 
 /** Refuses a database that was used for another rollup, because its transactions call other contracts. */
 const expectDatabaseOf = Effect.fnUntraced(function*({ chainId, registry }: Deployment, { database }: HostSettings) {
@@ -97,7 +112,7 @@ export const startFirstHost = Effect.fnUntraced(function*<E, E2, R>(
   const settings: HostSettings = { name: hostname(), ...cluster, database: url, data, proving }
   const signer = yield* openSigner(config.l1)
   const deployment = yield* deploying
-  const database = yield* awaitDatabase(settings)
+  const database = yield* awaitDatabase(settings, config.api)
   return yield* Effect.gen(function*() {
     yield* expectDatabaseOf(deployment, settings)
     // The folder is written only after the database was accepted, too.

@@ -14,17 +14,28 @@ import { createTable } from "./createTable.ts"
 const Body = Schema.fromJsonString(Schema.toCodecJson(Schema.Array(Alarm)))
 const decode = Schema.decodeUnknownOption(Body)
 
+interface HostAlarm {
+  readonly host: string
+  readonly alarm: Alarm
+}
+
 const sameAlarms = (left: ReadonlyArray<Alarm>, right: ReadonlyArray<Alarm>): boolean =>
   left.length === right.length && left.every(({ message }, i) => message === right[i]!.message)
 
-/** The same alarm from several hosts counts as one, which began with the earliest. */
-const united = (own: ReadonlyArray<Alarm>, others: ReadonlyArray<Alarm>): ReadonlyArray<Alarm> => {
-  const oldestFirst = [...own, ...others].sort((left, right) => left.since - right.since)
-  return Array.dedupeWith(oldestFirst, (left, right) => left.message === right.message)
+const from = (host: string, alarms: ReadonlyArray<Alarm>): ReadonlyArray<HostAlarm> => alarms.map((alarm) => ({ host, alarm }))
+
+/** The same alarm from several hosts counts as one, which began with the earliest and names them all. */
+const united = (own: ReadonlyArray<HostAlarm>, others: ReadonlyArray<HostAlarm>): ReadonlyArray<Alarm> => {
+  const oldestFirst = [...own, ...others].sort((left, right) => left.alarm.since - right.alarm.since)
+  return Object.values(Array.groupBy(oldestFirst, ({ alarm }) => alarm.message)).map((same) => {
+    return new Alarm({ ...same[0].alarm, hosts: same.map(({ host }) => host).sort() })
+  })
 }
 
-/** @param interval how often a host repeats its alarms. They are dropped after three intervals of silence. */
-export const layer = (host: string, interval: Duration.Duration = Duration.seconds(10)): Layer.Layer<Alarms, never, Database> =>
+/** How often a host repeats its alarms. They are dropped after three intervals of silence. */
+export const usualInterval = Duration.seconds(10)
+
+export const layer = (host: string, interval: Duration.Duration = usualInterval): Layer.Layer<Alarms, never, Database> =>
   Layer.effect(
     Alarms,
     Effect.gen(function*() {
@@ -45,9 +56,9 @@ export const layer = (host: string, interval: Duration.Duration = Duration.secon
       const sharing = Stream.runForEach(due, ([alarms]) => say(alarms))
 
       const readOthers = Effect.gen(function*() {
-        const rows = yield* Effect.orDie(read(sql<{ body: string }>`SELECT body FROM host_alarms
+        const rows = yield* Effect.orDie(read(sql<{ host: string; body: string }>`SELECT host, body FROM host_alarms
           WHERE host <> ${host} AND abs(${yield* now} - said_at) < ${3 * Duration.toMillis(interval)} ORDER BY host`))
-        return rows.flatMap(({ body }) => Option.getOrElse(decode(body), () => []))
+        return rows.flatMap((row) => from(row.host, Option.getOrElse(decode(row.body), () => [])))
       })
       const others = yield* SubscriptionRef.make(yield* readOthers)
       const listening = Stream.unwrap(news("alarms")).pipe(
@@ -57,7 +68,7 @@ export const layer = (host: string, interval: Duration.Duration = Duration.secon
       const loops = { "sharing of alarms": sharing, "listener for alarms": listening }
       yield* Effect.provideService(superviseLoops(loops), Alarms, own)
 
-      const all = Stream.zipLatestWith(own.changes, SubscriptionRef.changes(others), united)
+      const all = Stream.zipLatestWith(own.changes, SubscriptionRef.changes(others), (here, there) => united(from(host, here), there))
       const changes = Stream.changesWith(all, sameAlarms)
       return Alarms.of({ ...own, changes })
     })

@@ -1,7 +1,7 @@
 /**
  * Runs a host: one process of an operator's cluster. A host can run control roles, prove, or both.
  */
-import { Context, type Duration, Effect, Layer, type Redacted } from "effect"
+import { Context, type Duration, Effect, Layer, type Redacted, type Scope } from "effect"
 import type { L1 } from "../../chains/l1/L1.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { alarmed, superviseLoops } from "../../platform/process/Loops.ts"
@@ -27,15 +27,17 @@ import * as SharedAlarms from "./SharedAlarms.ts"
 /** The ports that only control roles need. Options of single roles may be added. */
 export type ControlPorts = L1 | LedgerSource | SettlerOptions | FeeOptions
 
+type ControlServices = NodePorts | RoleSurroundings | RoleTransport | RoleStatus
+
 /** A child that runs on one control host at a time. */
-export type ControlChild<R = never> = Child<NodePorts | RoleSurroundings | RoleTransport | RoleStatus | R>
+export type ControlChild<R = never> = Child<ControlServices | R>
 
 interface HostControl<R> {
   readonly ports: Context.Context<ControlPorts>
   /** The network of other provers, built on the host of the proof exchange. Without it, the operator works alone. */
   readonly gossip?: Layer.Layer<never, unknown>
-  /** Children that run beside the roles. */
-  readonly beside?: ReadonlyArray<ControlChild<R>>
+  /** Makes the children that run beside the roles. */
+  readonly beside?: Effect.Effect<ReadonlyArray<ControlChild<R>>, never, ControlServices | ControlHost | RoleLeases | Scope.Scope | R>
 }
 
 export interface HostOptions<R = never> extends Pick<MembershipOptions, "secret" | "listen" | "advertise"> {
@@ -61,7 +63,7 @@ const startWorker = Effect.fnUntraced(function*(drainWithin: Duration.Input) {
   return Effect.suspend(() => present?.drain(drainWithin) ?? Effect.void)
 })
 
-const startControl = Effect.fnUntraced(function*<R>({ beside = [], gossip = Layer.empty, ports }: HostControl<R>) {
+const startControl = Effect.fnUntraced(function*<R>({ beside = Effect.succeed([]), gossip = Layer.empty, ports }: HostControl<R>) {
   const surroundings = Context.merge(ports, yield* Effect.provideContext(roleSurroundings, ports))
   yield* Effect.provideContext(superviseLoops({ "watch of the hosts' keys": watchHostKeys }), surroundings)
   const withGossip = ({ name, start }: ControlChild): ControlChild => ({
@@ -69,7 +71,7 @@ const startControl = Effect.fnUntraced(function*<R>({ beside = [], gossip = Laye
     start: Effect.flatMap(Layer.build(gossip), (built) => Effect.provideContext(start, built))
   })
   const roles = roleChildren.map((child) => child.name === "proof-exchange" ? withGossip(child) : child)
-  const children: ReadonlyArray<ControlChild<R>> = [...roles, ...beside]
+  const children: ReadonlyArray<ControlChild<R>> = [...roles, ...yield* Effect.provideContext(beside, surroundings)]
   for (const child of children) yield* Effect.provideContext(Layer.build(controlRole(child)), surroundings)
 })
 

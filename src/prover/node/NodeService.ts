@@ -10,12 +10,21 @@ import { Address } from "../../domain/Hash.ts"
 import { type Job, Jobs, JobState } from "../jobs/Jobs.ts"
 import type { L1 } from "../../chains/l1/L1.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
+import { ClusterHost } from "../api/NodeState.ts"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { Database } from "../store/Database.ts"
 import { Earning, Store } from "../store/Store.ts"
 import type { NodeConfig } from "./NodeConfig.ts"
 import { ChildStatus, type Supervisor } from "../../platform/process/Supervisor.ts"
+
+/** What only the place of a node's roles knows. */
+export interface NodeParts extends Pick<Supervisor, "changes"> {
+  /** Only in a cluster. */
+  readonly hosts?: Stream.Stream<ReadonlyArray<ClusterHost>>
+  /** What keeps this process from running roles now. */
+  readonly waitsFor?: Effect.Effect<string | undefined>
+}
 
 export class NodeView extends Schema.Class<NodeView>("lignum/NodeView")({
   /** The L1 account that is registered and paid. */
@@ -28,7 +37,9 @@ export class NodeView extends Schema.Class<NodeView>("lignum/NodeView")({
   /** The roles in the order in which they are started. */
   roles: Schema.Array(ChildStatus),
   /** The active alarms, oldest first. */
-  alarms: Schema.Array(Alarm)
+  alarms: Schema.Array(Alarm),
+  /** Only in a cluster. */
+  hosts: Schema.optionalKey(Schema.Array(ClusterHost))
 }) {}
 
 /** Totals of a node's work. */
@@ -89,14 +100,14 @@ export class NodeService extends Context.Service<NodeService, RoleShape<typeof N
 
   static readonly make = (
     { account, chainId }: Pick<L1["Service"], "account" | "chainId">,
-    supervisor: Pick<Supervisor, "changes">,
+    { changes, hosts }: NodeParts,
     reprice: Reprice
   ): Effect.Effect<NodeService["Service"], never, Store | Jobs | Alarms | Database> =>
     Effect.map(Effect.all([Store, Jobs, Alarms, Database, Clock.currentTimeMillis]), ([store, jobs, alarms, { commit }, startedAt]) => ({
       changes: () =>
         Stream.map(
-          Stream.zipLatest(supervisor.changes, alarms.changes),
-          ([roles, on]) => new NodeView({ account, chainId: Number(chainId), version, startedAt, roles, alarms: on })
+          Stream.zipLatest(Stream.zipLatest(changes, alarms.changes), hosts ?? Stream.succeed(undefined)),
+          ([[roles, on], hosts]) => new NodeView({ account, chainId: Number(chainId), version, startedAt, roles, alarms: on, ...hosts && { hosts } })
         ),
       record: () =>
         Effect.gen(function*() {

@@ -26,7 +26,6 @@ import { urlsOf } from "../../chains/l1/Providers.ts"
 import { layerMovingLedger } from "../../chains/ledger/MovingLedger.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { type Address, provideSecret } from "../../platform/net/SecureSocket.ts"
-import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { type HeightOf, heightsFrom } from "../../chains/ledger/Heights.ts"
 import { withBlockTime } from "../../domain/ProofTimes.ts"
@@ -51,7 +50,7 @@ import { hasSource } from "./hasSource.ts"
 import { ledgerUrls, type NodeAddresses } from "./NodeAddresses.ts"
 import type { NodeConfig } from "./NodeConfig.ts"
 import { apiFile, apiTokenFile, identityFile, RpcFile, rpcFile } from "./NodeFiles.ts"
-import { costsOf, NodeService, type Reprice } from "./NodeService.ts"
+import { costsOf, type NodeParts, NodeService, type Reprice } from "./NodeService.ts"
 import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
 import { l1Port, peersPort } from "./Ports.ts"
 import { expectKeysOf, inRollupsOrder, ownSystems, provingSystems } from "./ProofPorts.ts"
@@ -161,22 +160,24 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
     yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), layerMovingLedger(ledgerUrls(addresses)))),
     roleSettings(operator, costs, yield* makeL1GasPrice(yield* L1Client))
   )
-  /** Serves the node's page, API and quotes. `changes` and `reprice` reach the roles wherever they run. */
-  const serve = Effect.fnUntraced(function*(port: ApiPort, changes: Supervisor["changes"], reprice: Reprice) {
-    const node = yield* NodeService.make({ account: proverOf(operator), chainId }, { changes }, reprice)
-    yield* serveApi(port, Redacted.make(api.token)).pipe(
+  /** Serves the node's page and API. `parts` and `reprice` reach the roles wherever they run. */
+  const serve = Effect.fnUntraced(function*(port: ApiPort, parts: NodeParts, reprice: Reprice) {
+    const node = yield* NodeService.make({ account: proverOf(operator), chainId }, parts, reprice)
+    yield* serveApi(port, Redacted.make(api.token), parts.waitsFor).pipe(
       Effect.provideService(NodeService, node),
       Effect.provideContext(heightsOf(plan))
     )
-    yield* Effect.forkScoped(watchIsolation(proverOf(operator)))
     yield* Effect.logInfo(`the node can be watched at ${port.url}`)
-    if (quotePort !== undefined) {
-      const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, quotePort, "as `quotePort`")
-      yield* Effect.logInfo(`the node answers quotes at ${url}`)
-    }
     return node
   })
-  return { ports, costs, gossip, serve }
+  /** Answers quotes, and watches whether the node has peers. Only one host at a time does so. */
+  const attend = Effect.gen(function*() {
+    yield* Effect.forkScoped(watchIsolation(proverOf(operator)))
+    if (quotePort === undefined) return
+    const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, quotePort, "as `quotePort`")
+    yield* Effect.logInfo(`the node answers quotes at ${url}`)
+  })
+  return { ports, costs, gossip, serve, attend }
 })
 
 /** Makes the checks that run beside a node. A host that only proves needs no L1, so it checks only its disk. */

@@ -9,7 +9,7 @@ import { freshDatabase, Postgres } from "../../support/postgres.ts"
 import { quietly } from "./hosts.ts"
 
 layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("alarms of several hosts", (it) => {
-  it.effect("are seen at each of them, each alarm once, until they end or their host is gone", () =>
+  it.effect("are seen at each of them, each alarm once and with its hosts, until they end or their host is gone", () =>
     Effect.gen(function*() {
       const url = yield* freshDatabase
       const scopes = [yield* Scope.make(), yield* Scope.make()] as const
@@ -23,13 +23,16 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("alar
       yield* Effect.forkScoped(Stream.runForEach(other.changes, (alarms) => Queue.offer(seen, alarms.map(({ message }) => message).join("; "))))
       assert.strictEqual(yield* Queue.take(seen), "")
       yield* one.observe("LedgerUnavailable", { _tag: "LedgerUnavailable", reason: "silence" }, { after: 0 })
-      assert.strictEqual(yield* Queue.take(seen), "the ledger does not answer: silence")
+      assert.strictEqual(yield* Queue.take(seen), "the ledger does not answer: silence (reported by host a)")
       yield* other.observe("LedgerUnavailable", { _tag: "LedgerUnavailable", reason: "silence" }, { after: 0 })
+      const fromBoth = "the ledger does not answer: silence (reported by hosts a, b)"
+      assert.strictEqual(yield* Queue.take(seen), fromBoth)
       yield* other.observe("RoleFailing", { _tag: "RoleFailing", role: "settler", failure: "no luck" }, { after: 0 })
-      assert.match(yield* Queue.take(seen), /^the ledger does not answer: silence; the settler fails[^;]*$/)
+      assert.strictEqual(yield* Queue.take(seen), `${fromBoth}; the settler fails again and again: no luck (reported by host b)`)
       yield* other.observe("RoleFailing", undefined)
-      assert.strictEqual(yield* Queue.take(seen), "the ledger does not answer: silence")
+      assert.strictEqual(yield* Queue.take(seen), fromBoth)
       yield* other.observe("LedgerUnavailable", undefined)
+      assert.include(yield* Queue.take(seen), "(reported by host a)")
       yield* Scope.close(scopes[0], Exit.void)
       assert.strictEqual(yield* Queue.take(seen), "")
       yield* Scope.close(scopes[1], Exit.void)

@@ -1,0 +1,88 @@
+/**
+ * Lists an operator's hosts with their roles, also those that are gone.
+ *
+ * Each host signs the roster every few seconds. Hosts of 0.5.0 do not, but they repeat their alarms, and so show that
+ * they run.
+ */
+import { Duration, Effect, Equal, Schedule, Schema, type Scope, Stream } from "effect"
+import packageJson from "../../../package.json" with { type: "json" }
+import { superviseLoops } from "../../platform/process/Loops.ts"
+import type { ClusterHost } from "../api/NodeState.ts"
+import { Database } from "../store/Database.ts"
+import { withoutNews } from "../store/Rows.ts"
+import { createTable } from "./createTable.ts"
+import { usualInterval } from "./SharedAlarms.ts"
+
+const interval = Duration.seconds(3)
+
+/** A host is gone after so many missed intervals. */
+const mostMissed = 3
+
+/** How long a host that is gone stays in the list. Prover hosts come and go by the hour, often under new names. */
+const listedFor = { control: Duration.days(1), prover: Duration.minutes(10) }
+
+/** Times are milliseconds since 1970, by the database's clock. */
+const Row = Schema.Struct({
+  name: Schema.String,
+  now: Schema.Finite,
+  /** 0 until the host has shared its alarms. */
+  saidAt: Schema.Finite,
+  signedAt: Schema.NullOr(Schema.Finite),
+  version: Schema.NullOr(Schema.String),
+  controls: Schema.NullOr(Schema.Boolean),
+  proves: Schema.NullOr(Schema.Boolean),
+  takesJobs: Schema.Boolean,
+  holds: Schema.Array(Schema.String)
+})
+
+const hostOf = (row: typeof Row.Type): ReadonlyArray<ClusterHost> => {
+  const { holds, name, now, saidAt, signedAt, takesJobs } = row
+  // An earlier version may run under the name of a host that has signed.
+  const signs = signedAt !== null && saidAt - signedAt < Duration.toMillis(usualInterval)
+  const seenAt = signs ? signedAt : saidAt
+  const isGone = now - seenAt > mostMissed * Duration.toMillis(signs ? interval : usualInterval)
+  const controls = signs ? row.controls === true : holds.length > 0 || (!takesJobs && !isGone)
+  const proves = signs ? row.proves === true : takesJobs
+  if (now - seenAt > Duration.toMillis(listedFor[proves && !controls ? "prover" : "control"])) return []
+  return [{
+    name,
+    version: signs ? row.version : null,
+    kinds: [...controls ? ["control" as const] : [], ...proves ? ["prover" as const] : []],
+    roles: isGone ? [] : holds,
+    goneSince: isGone ? seenAt : null
+  }]
+}
+
+/** Signs the roster until the scope closes. */
+export const signRoster = Effect.fnUntraced(function*(
+  name: string,
+  { controls, proves }: Record<"controls" | "proves", boolean>
+): Effect.fn.Return<void, never, Database | Scope.Scope> {
+  const { commit, now, read, sql } = yield* Database
+  yield* Effect.orDie(read(createTable(sql`CREATE TABLE IF NOT EXISTS host_roster (
+    host TEXT PRIMARY KEY, version TEXT NOT NULL, controls BOOLEAN NOT NULL, proves BOOLEAN NOT NULL, signed_at FLOAT8 NOT NULL
+  )`)))
+  const sign = commit(withoutNews(sql`INSERT INTO host_roster (host, version, controls, proves, signed_at)
+    VALUES (${name}, ${packageJson.version}, ${controls}, ${proves}, ${yield* now})
+    ON CONFLICT (host) DO UPDATE SET
+      version = excluded.version, controls = excluded.controls, proves = excluded.proves, signed_at = excluded.signed_at`))
+  yield* superviseLoops({ "signer of the roster": Effect.repeat(sign, Schedule.spaced(interval)) })
+})
+
+const readRoster: Effect.Effect<ReadonlyArray<ClusterHost>, never, Database> = Effect.gen(function*() {
+  const { now, read, sql } = yield* Database
+  const time = yield* now
+  const rows = yield* read(sql`SELECT
+      host AS "name", ${time} AS "now", coalesce(said_at, 0) AS "saidAt", signed_at AS "signedAt", version, controls, proves,
+      EXISTS (SELECT 1 FROM job_hosts j WHERE j.name = known.host) AS "takesJobs",
+      ARRAY(SELECT role FROM role_leases l WHERE l.host = known.host ORDER BY role) AS "holds"
+    FROM (host_alarms FULL JOIN host_roster USING (host)) AS known
+    WHERE greatest(said_at, signed_at) > ${time} - ${Duration.toMillis(listedFor.control)} ORDER BY host`)
+  return (yield* Schema.decodeUnknownEffect(Schema.Array(Row))(rows)).flatMap(hostOf)
+}).pipe(Effect.orDie)
+
+/** The hosts by name: the present list, then every change. */
+export const rosterChanges: Stream.Stream<ReadonlyArray<ClusterHost>, never, Database> = Stream.changesWith(
+  Stream.fromEffectSchedule(readRoster, Schedule.spaced("1 second")),
+  (left, right) => Equal.equals(left, right)
+)
