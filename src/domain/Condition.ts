@@ -39,7 +39,17 @@ export const conditionCodes = Object.keys(conditions) as ReadonlyArray<Condition
 
 const kindOf = ({ _tag }: Condition): Kind => conditions[_tag]
 
-export const severityOf = (condition: Condition): Severity => kindOf(condition).severity
+export const severityOf = (condition: Condition): Severity => {
+  const { blocks, severity } = kindOf(condition)
+  if (blocks === undefined) return severity
+  return blocks(condition) ? "blocking" : "warning"
+}
+
+/** The severities that a condition can have. */
+export const severitiesOf = (code: ConditionCode): ReadonlyArray<Severity> => {
+  const { blocks, severity }: Kind = conditions[code]
+  return blocks === undefined ? [severity] : ["warning", "blocking"]
+}
 
 /** How long a condition must last before it is an alarm, and how long a report of it holds. */
 export const timesOf = (condition: Condition): Record<"after" | "expires", Duration.Input> & { attempts: number } => {

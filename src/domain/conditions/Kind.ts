@@ -29,6 +29,8 @@ export interface Kind<Facts extends Schema.Struct.Fields = Schema.Struct.Fields>
   readonly facts: Facts
   /** The fact that tells apart alarms of this kind that are on at the same time. Without it, there is one at a time. */
   readonly about?: string
+  /** Whether the facts stop or endanger settlement, if that varies. `severity` is then only the usual one. */
+  blocks?(facts: Schema.Struct.Type<Facts>): boolean
   /** Says in one sentence, without a full stop, what is the matter now. */
   message(facts: Schema.Struct.Type<Facts>, words: Words): string
   /** Tells the operator what to do. Commands are in backticks. */

@@ -3,7 +3,7 @@
  */
 import { Clock, Context, Effect, Metric } from "effect"
 import { PrometheusMetrics } from "effect/observability"
-import { conditions } from "../../domain/Condition.ts"
+import { conditionCodes, severitiesOf } from "../../domain/Condition.ts"
 import { measures } from "../telemetry/Measures.ts"
 import type { ShownAlarm } from "./Health.ts"
 
@@ -25,8 +25,9 @@ export type Families<State> = Readonly<Record<string, Family<State>>>
 
 export const conditionFamily = <State>(alarmsOf: (state: State) => ReadonlyArray<ShownAlarm>): Family<State> =>
   gauge("Whether a condition that needs the operator is on, by code and severity.", (state) => {
-    const on = new Set(alarmsOf(state).map(({ code }) => code))
-    return Object.entries(conditions).map(([code, { severity }]) => [{ code, severity }, Number(on.has(code))])
+    const on = new Set(alarmsOf(state).map(({ code, severity }) => `${code} ${severity}`))
+    const series = conditionCodes.flatMap((code) => severitiesOf(code).map((severity) => ({ code, severity })))
+    return series.map((labels) => [labels, Number(on.has(`${labels.code} ${labels.severity}`))])
   })
 
 export const processFamilies: Families<unknown> = {

@@ -144,7 +144,8 @@ class Board {
       const { alarm: { since }, began } = before.get(key) ?? { alarm: { since: timeOfDay }, began: now }
       active.set(key, { alarm: new Alarm({ cause: condition, since, ...speaker }), began })
     }
-    const isSame = ([key, { alarm }]: [string, ActiveAlarm]) => before.get(key)?.alarm.message === alarm.message
+    const textOf = (alarm: Alarm | undefined) => alarm && [alarm.severity, alarm.message, alarm.cure].join()
+    const isSame = ([key, { alarm }]: [string, ActiveAlarm]) => textOf(before.get(key)?.alarm) === textOf(alarm)
     if (active.size === before.size && [...active].every(isSame)) return
     const oldestFirst = [...new Set([...before.keys(), ...active.keys()])].filter((key) => active.has(key))
     this.#active = new Map(oldestFirst.map((key) => [key, active.get(key)!]))
@@ -156,7 +157,7 @@ class Board {
     }
     for (const [key, { alarm }] of active) {
       const write = alarm.severity === "warning" ? Effect.logWarning : Effect.logError
-      if (!before.has(key)) yield* log(alarm, write(`${alarm.message}. ${alarm.cure}`))
+      if (before.get(key)?.alarm.severity !== alarm.severity) yield* log(alarm, write(`${alarm.message}. ${alarm.cure}`))
     }
   })
 }

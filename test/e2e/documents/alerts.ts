@@ -1,7 +1,7 @@
 /**
  * Makes the alert rules for Prometheus, `ops/alerts.yml`: one for each condition of the table, and some that a node cannot see itself.
  */
-import { conditionCodes, conditions, type Severity, usualCureOf } from "../../../src/domain/Condition.ts"
+import { conditionCodes, conditions, severitiesOf, type Severity, usualCureOf } from "../../../src/domain/Condition.ts"
 
 interface Rule {
   readonly alert: string
@@ -14,14 +14,14 @@ interface Rule {
 
 /** A condition has lasted when the node raises it. With a fatal one, the node does not run, and there is nothing to read. */
 const ofConditions = conditionCodes.flatMap((code): ReadonlyArray<Rule> => {
-  const { meaning, severity }: { readonly meaning: string; readonly severity: Severity } = conditions[code]
-  return severity === "fatal" ? [] : [{
+  const severities = severitiesOf(code).filter((severity) => severity !== "fatal")
+  return severities.map((severity) => ({
     alert: `Lignum${code}`,
-    expr: `lignum_condition{code="${code}"} == 1`,
+    expr: `lignum_condition{code="${code}"${severities.length > 1 ? `,severity="${severity}"` : ""}} == 1`,
     severity,
-    summary: meaning,
+    summary: conditions[code].meaning,
     description: usualCureOf(code)
-  }]
+  }))
 })
 
 const others: ReadonlyArray<Rule> = [

@@ -1,7 +1,7 @@
 /**
  * Makes `docs/reference/conditions.md` from the table of conditions.
  */
-import { conditionCodes, conditions, type Severity, usualCureOf } from "../../../src/domain/Condition.ts"
+import { conditionCodes, conditions, severitiesOf, type Severity, usualCureOf } from "../../../src/domain/Condition.ts"
 import { postingConditions } from "../../../src/domain/conditions/Posting.ts"
 import { validatingConditions } from "../../../src/domain/conditions/Validating.ts"
 import { watchingConditions } from "../../../src/domain/conditions/Watching.ts"
@@ -15,7 +15,7 @@ const meaningOf = ({ after, attempts, expires, meaning }) =>
 
 const rollupTable = (kinds) => `| code | severity | means | do |
 | --- | --- | --- | --- |
-${Object.entries(kinds).map(([code, kind]) => `| \`${code}\` | ${kind.severity} | ${meaningOf(kind)} | ${usualCureOf(code)} |\n`).join("")}`
+${Object.entries(kinds).map(([code, kind]) => `| \`${code}\` | ${severitiesOf(code).join(" or ")} | ${meaningOf(kind)} | ${usualCureOf(code)} |\n`).join("")}`
 
 const table = (severity: Severity): string => `| code | means | do |
 | --- | --- | --- |
@@ -52,12 +52,12 @@ Waiting does not end these conditions, so the node does not start. It says what 
 ${table("fatal")}
 ## Blocking
 
-The node cannot prove or cannot settle. It goes on by itself once the cause is gone.
+The node cannot prove or cannot settle. It goes on by itself once the cause is gone. Some rows name a case that is only a warning.
 
 ${table("blocking")}
 ## Warnings
 
-The node works, but you should act.
+The node works, but you should act. Some of these become blocking, where their row says so.
 
 ${table("warning")}
 ## A rollup's conditions
