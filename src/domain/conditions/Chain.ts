@@ -11,6 +11,9 @@ import { kind } from "./Kind.ts"
 export const prepareUpgrade = "Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
   "restart the node. `lignum doctor` confirms that it is ready. It then changes over by itself."
 
+const askForKeys = "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
+  "and restart the node. Until then, this node settles nothing."
+
 export const chainConditions = {
   L1Unavailable: kind({
     severity: "blocking",
@@ -94,11 +97,16 @@ export const chainConditions = {
   ProofsNotTaken: kind({
     severity: "blocking",
     meaning: "L1 has no verifier for this node's proofs, as after an upgrade to other proving keys.",
-    facts: { system: Schema.String },
-    message: ({ system }) => `L1 does not take this node's ${system} proofs: the verifier is switched off, or it has other keys`,
-    cure: () =>
-      "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
-      "and restart the node. Until then, this node settles nothing."
+    facts: { system: Schema.String, isSwitchedOff: Schema.optionalKey(Schema.Boolean) },
+    message: ({ isSwitchedOff, system }) =>
+      `L1 does not take this node's ${system} proofs: ` +
+      (isSwitchedOff ? "a decision of the rollup has switched the verifier off" : "the verifier is switched off, or it has other keys"),
+    cure: ({ isSwitchedOff }) =>
+      isSwitchedOff
+        ? "Nothing is wrong with this node. Keep it running, and ask the rollup's team when an upgrade comes, and whether that " +
+          "needs other keys in `proving.keys`."
+        : askForKeys,
+    usualCure: askForKeys
   }),
   ProofRefused: kind({
     severity: "blocking",

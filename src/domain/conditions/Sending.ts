@@ -8,6 +8,12 @@ import { alarmingHolds, explainHold } from "../outbox/Activity.ts"
 import { kind } from "./Kind.ts"
 import { countOf } from "../CountText.ts"
 
+const fundAccount = (account: string): string =>
+  `Send ether to ${account}. If it was not the node that emptied it, send nothing, and follow "After a theft" in docs/prover/keys.md.`
+
+/** The account that sends. A hold does not know it, so the outbox adds it. */
+const sender = { account: Schema.optionalKey(Address) }
+
 export const sendingConditions = {
   BudgetSpent: kind({
     severity: "blocking",
@@ -33,9 +39,11 @@ export const sendingConditions = {
   RepeatedReverts: kind({
     severity: "warning",
     expires: "2 minutes",
-    meaning: "L1 reverted several transactions of a kind in a row. The node backs off from that kind.",
+    meaning: "L1 reverted several transactions of a kind in a row. The node backs off from that kind. " +
+      "The alarm is blocking if those are the transactions that settle blocks.",
     facts: alarmingHolds.RepeatedReverts,
     about: "kind",
+    blocks: ({ kind }) => kind === "update",
     message: (facts) => explainHold({ _tag: "RepeatedReverts", ...facts }),
     cure: () => "Look up on L1 why the transactions were reverted, and check that the node's version and configuration are the rollup's."
   }),
@@ -44,8 +52,8 @@ export const sendingConditions = {
     after: "10 minutes",
     expires: "2 minutes",
     meaning: "A transaction that the node did not send is on its way from the node's account. The node waits for it.",
-    facts: alarmingHolds.ForeignTransaction,
-    message: (facts) => explainHold({ _tag: "ForeignTransaction", ...facts }),
+    facts: { ...alarmingHolds.ForeignTransaction, ...sender },
+    message: ({ account, ...facts }) => [explainHold({ _tag: "ForeignTransaction", ...facts }), account].join(" ").trim(),
     cure: () =>
       "Send that transaction again at a higher fee, or cancel it, with the wallet that sent it. Use another account for other purposes. " +
       "If neither you nor a program of yours sent it, follow \"After a theft\" in docs/prover/keys.md."
@@ -99,9 +107,9 @@ export const sendingConditions = {
     severity: "blocking",
     expires: "2 minutes",
     meaning: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs.",
-    facts: alarmingHolds.AccountEmpty,
+    facts: { ...alarmingHolds.AccountEmpty, ...sender },
     message: (facts) => `the next transaction waits: ${explainHold({ _tag: "AccountEmpty", ...facts })}`,
-    cure: () => "Send ether to the node's account. `lignum balance` shows its address."
+    cure: ({ account }) => fundAccount(account ?? "the node's account, which `lignum balance` shows")
   }),
   AccountLow: kind({
     severity: "warning",
@@ -117,6 +125,8 @@ export const sendingConditions = {
     facts: { hash: TransactionHash, reason: Schema.String },
     about: "hash",
     message: ({ hash, reason }) => `the database has a transaction that this node did not sign (${hash}): ${reason}; it is not sent`,
-    cure: () => "Find out who can write to the node's database, and change its password. Restart the node to end this alarm."
+    cure: () =>
+      "If you have given the node another key, the transaction is of the former one, and nothing is wrong. Otherwise find out " +
+      "who can write to the node's database, and change its password. Restart the node to end this alarm."
   })
 } as const

@@ -25,8 +25,11 @@ export const workConditions = {
     severity: "blocking",
     meaning:
       "A proof was refused as invalid, or has failed too often, so the node tries it only now and then. Its block and all later ones cannot settle without it.",
-    facts: { job: Schema.String, subject: Schema.String, failure: Schema.String },
-    message: ({ failure, subject }) => `${subject} is quarantined, and settlement cannot pass it: ${failure}`,
+    /** `hosts` are those on which it has failed, if the operator has several. */
+    facts: { job: Schema.String, subject: Schema.String, failure: Schema.String, hosts: Schema.optionalKey(Schema.Array(Schema.String)) },
+    message: ({ failure, hosts, subject }) =>
+      `${subject} is quarantined, and settlement cannot pass it: ${failure}` +
+      (hosts === undefined ? "" : `; it has failed ${hosts.length === 1 ? "only " : ""}on ${hosts.join(" and ")}`),
     cure: ({ job }) =>
       "Fix what the failure names: the proving program, or the ledger that served the witness. " +
       "The node tries again every few minutes. " +
@@ -34,26 +37,32 @@ export const workConditions = {
   }),
   RoleFailing: kind({
     severity: "blocking",
-    meaning: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures.",
+    meaning: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. " +
+      "That is only a warning for the reward auditor, which settlement does not need.",
     facts: { role: Schema.String, failure: Schema.String },
     about: "role",
+    blocks: ({ role }) => role !== "reward-auditor",
     message: ({ failure, role }) => `the ${role} fails again and again: ${failure}`,
     cure: (_, { self }) => `Fix what the failure names. The ${self} keeps restarting the role, and its other roles run.`
   }),
   StepFailing: kind({
     severity: "warning",
     after: "1 minute",
-    meaning: "A step that the node repeats keeps failing.",
-    facts: { step: Schema.String, failure: Schema.String },
+    meaning: "A step that the node repeats keeps failing. The alarm is blocking if that keeps a validator from making batches.",
+    facts: { step: Schema.String, failure: Schema.String, stops: Schema.optionalKey(Schema.Boolean) },
     about: "step",
+    blocks: ({ stops = false }) => stops,
     message: ({ failure, step }, { self }) => `the ${self} cannot ${step}: ${failure}`,
     cure: (_, { self }) => `Fix what the failure names. The ${self} keeps trying.`
   }),
   ProverFailing: kind({
     severity: "blocking",
-    meaning: "A host fails at every proof. It gets jobs less and less often.",
-    facts: { failures: Schema.Int, failure: Schema.String },
-    message: ({ failure, failures }) => `this host failed to prove ${failures} times in a row: ${failure}`,
+    meaning: "A host fails at every proof. It gets jobs less and less often. That is only a warning while other hosts prove.",
+    /** `others` is the number of hosts that have the same keys, and not this alarm. */
+    facts: { failures: Schema.Int, failure: Schema.String, host: Schema.optionalKey(Schema.String), others: Schema.optionalKey(Schema.Int) },
+    blocks: ({ others = 0 }) => others === 0,
+    message: ({ failure, failures, others = 0 }) =>
+      `this host failed to prove ${failures} times in a row${others === 0 ? "" : `, and leaves the work to ${countOf(others, "other host")}`}: ${failure}`,
     cure: () =>
       "Check this host's memory and disk, its proving keys, and the external prover if it has one. " +
       "A ledger that serves wrong witnesses can have the same effect. The host keeps trying, and `lignum jobs list` " +

@@ -20,6 +20,7 @@ import { Outbox, OutboxOptions } from "../roles/outbox/Outbox.ts"
 import { watchDatabase } from "./Outages.ts"
 import { ProgressWatch } from "../roles/settler/ProgressWatch.ts"
 import { ProofExchange, ProofExchangeRpcs } from "../roles/exchange/ProofExchange.ts"
+import { watchWorker } from "../roles/pool/WorkerAlarm.ts"
 import { ProverPool, ProverPoolRpcs } from "../roles/pool/ProverPool.ts"
 import { RewardAuditor, RewardAuditorRpcs } from "../roles/auditor/RewardAuditor.ts"
 import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
@@ -83,9 +84,6 @@ const child = <Self, R>(
   ) as Child<Exclude<R, RoleFibers> | RoleTransport | Alarms>["start"]
 })
 
-/** Failures in a row after which the operator is told that this host cannot prove. */
-const failuresToAlarm = 5
-
 /**
  * The host's proving worker as a supervised child. It is not a role; it executes the jobs of the prover pool.
  *
@@ -95,14 +93,9 @@ export const provingWorker = (onStart: (worker: ProvingWorker["Service"]) => voi
   name: "proving-worker",
   start: Effect.gen(function*() {
     const built = yield* Layer.build(Layer.provideMerge(ProvingWorker.layer, RoleFibers.layer))
-    const alarms = yield* Alarms
     const worker = Context.get(built, ProvingWorker)
     const fibers = Context.get(built, RoleFibers)
-    yield* fibers.fork(Stream.runForEach(worker.changes, ({ failures, lastFailure }) => {
-      if (failures === 0) return alarms.observe("the worker", undefined)
-      if (failures < failuresToAlarm) return Effect.void
-      return alarms.observe("the worker", { _tag: "ProverFailing", failures, failure: lastFailure })
-    }))
+    yield* fibers.fork(watchWorker(worker.changes))
     onStart(worker)
     return fibers.failure
   })

@@ -81,9 +81,11 @@ export const publish = ({ state }: Sender, change: Partial<OutboxState>): Effect
   SubscriptionRef.update(state, (before) => ({ ...before, ...change }))
 
 /** Reports a hold to the alarms. Roles repeat their offers, so a hold that is not reported again expires. */
-export const reportHold = ({ alarms }: Sender, hold: Hold): Effect.Effect<void> => {
+export const reportHold = ({ alarms, l1 }: Sender, hold: Hold): Effect.Effect<void> => {
   const source = `outbox ${hold._tag}${hold._tag === "RepeatedReverts" ? hold.kind : ""}`
-  return isAlarming(hold) ? alarms.observe(source, hold, { isSample: true }) : Effect.void
+  if (!isAlarming(hold)) return Effect.void
+  const isOfAccount = hold._tag === "AccountEmpty" || hold._tag === "ForeignTransaction"
+  return alarms.observe(source, isOfAccount ? { ...hold, account: l1.sender } : hold, { isSample: true })
 }
 
 /** Fails because a transaction must wait, and raises an alarm if that lasts. */

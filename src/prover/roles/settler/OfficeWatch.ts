@@ -60,8 +60,10 @@ export const watchOffice = Effect.gen(function*() {
     return Effect.map(Effect.findFirst(systems, takes), Option.isSome)
   }
 
-  const look = Effect.fnUntraced(function*({ successor }: Office) {
-    yield* alarms.observe("office", (yield* isAnyTaken()) ? undefined : { _tag: "ProofsNotTaken", system: id })
+  const look = Effect.fnUntraced(function*({ predecessors, successor, switchedOff }: Office) {
+    // A successor numbers its verifiers anew, and may have had other keys under this number.
+    const isSwitchedOff = predecessors === 0 && switchedOff.includes(systemIdOf(l1, id))
+    yield* alarms.observe("office", (yield* isAnyTaken()) ? undefined : { _tag: "ProofsNotTaken", system: id, ...isSwitchedOff && { isSwitchedOff } })
     if (successor === null) return yield* alarms.observe("successor", undefined)
     const { contract, dueAt } = successor
     const takesProofs = yield* isAnyTaken(contract)

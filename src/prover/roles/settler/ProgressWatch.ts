@@ -117,7 +117,9 @@ export class ProgressWatch {
     const quarantined = this.#pool.counts.quarantined === 0 ? [] : yield* jobs.list(query)
     const found = yield* Effect.findFirst([...retried, ...quarantined], ({ id }) => holdsUpTip(jobs, id, planner))
     const job = this.#blocking = Option.getOrUndefined(found)
-    const about = job && { job: job.id, subject: job.subject, failure: lastFailureOf(job) }
+    const hosts = [...new Set(job?.attempts.filter(({ outcome }) => outcome === "failed").map(({ host }) => host))]
+    const isCluster = hosts.length > 0 && new Set([...hosts, ...this.#pool.hosts.map(({ name }) => name)]).size > 1
+    const about = job && { job: job.id, subject: job.subject, failure: lastFailureOf(job), ...isCluster && { hosts } }
     yield* (yield* Alarms).observe("quarantine", about && { _tag: "JobQuarantined", ...about })
   })
 
