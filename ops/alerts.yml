@@ -75,27 +75,51 @@ groups:
           description: "Fix what the failure names: the proving program, or the ledger that served the witness. The node tries again every few minutes. To try at once, run `lignum jobs retry JOB`. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRoleFailing
-        expr: "lignum_condition{code=\"RoleFailing\"} == 1"
-        labels:
-          severity: blocking
-        annotations:
-          summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures."
-          description: "Fix what the failure names. The node keeps restarting the role, and its other roles run."
-          runbook_url: "http://{{ $labels.instance }}/"
-      - alert: LignumStepFailing
-        expr: "lignum_condition{code=\"StepFailing\"} == 1"
+        expr: "lignum_condition{code=\"RoleFailing\",severity=\"warning\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "A step that the node repeats keeps failing."
-          description: "Fix what the failure names. The node keeps trying."
+          summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. That is only a warning for the reward auditor, which settlement does not need."
+          description: "Fix what the failure names. The node keeps restarting the role, and its other roles run."
           runbook_url: "http://{{ $labels.instance }}/"
-      - alert: LignumProverFailing
-        expr: "lignum_condition{code=\"ProverFailing\"} == 1"
+      - alert: LignumRoleFailing
+        expr: "lignum_condition{code=\"RoleFailing\",severity=\"blocking\"} == 1"
         labels:
           severity: blocking
         annotations:
-          summary: "A host fails at every proof. It gets jobs less and less often."
+          summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. That is only a warning for the reward auditor, which settlement does not need."
+          description: "Fix what the failure names. The node keeps restarting the role, and its other roles run."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumStepFailing
+        expr: "lignum_condition{code=\"StepFailing\",severity=\"warning\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A step that the node repeats keeps failing. The alarm is blocking if that keeps a validator from making batches."
+          description: "Fix what the failure names. The node keeps trying."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumStepFailing
+        expr: "lignum_condition{code=\"StepFailing\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A step that the node repeats keeps failing. The alarm is blocking if that keeps a validator from making batches."
+          description: "Fix what the failure names. The node keeps trying."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProverFailing
+        expr: "lignum_condition{code=\"ProverFailing\",severity=\"warning\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A host fails at every proof. It gets jobs less and less often. That is only a warning while other hosts prove."
+          description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. A ledger that serves wrong witnesses can have the same effect. The host keeps trying, and `lignum jobs list` shows at which block. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProverFailing
+        expr: "lignum_condition{code=\"ProverFailing\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A host fails at every proof. It gets jobs less and less often. That is only a warning while other hosts prove."
           description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. A ledger that serves wrong witnesses can have the same effect. The host keeps trying, and `lignum jobs list` shows at which block. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointTooFar
@@ -315,11 +339,19 @@ groups:
           description: "Wait until gas is cheaper, or raise settling.maxFeePerGas, settling.maxPriorityFeePerGas or settling.maxLoss, whichever the alarm names. Blocks that are not settled in time are reverted."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRepeatedReverts
-        expr: "lignum_condition{code=\"RepeatedReverts\"} == 1"
+        expr: "lignum_condition{code=\"RepeatedReverts\",severity=\"warning\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "L1 reverted several transactions of a kind in a row. The node backs off from that kind."
+          summary: "L1 reverted several transactions of a kind in a row. The node backs off from that kind. The alarm is blocking if those are the transactions that settle blocks."
+          description: "Look up on L1 why the transactions were reverted, and check that the node's version and configuration are the rollup's."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumRepeatedReverts
+        expr: "lignum_condition{code=\"RepeatedReverts\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "L1 reverted several transactions of a kind in a row. The node backs off from that kind. The alarm is blocking if those are the transactions that settle blocks."
           description: "Look up on L1 why the transactions were reverted, and check that the node's version and configuration are the rollup's."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumForeignTransaction
@@ -376,7 +408,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs."
-          description: "Send ether to the node's account. `lignum balance` shows its address."
+          description: "Send ether to ACCOUNT. If it was not the node that emptied it, send nothing, and follow \"After a theft\" in docs/prover/keys.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumAccountLow
         expr: "lignum_condition{code=\"AccountLow\"} == 1"
@@ -392,7 +424,7 @@ groups:
           severity: warning
         annotations:
           summary: "The database has a transaction that this node did not sign. The node does not send it."
-          description: "Find out who can write to the node's database, and change its password. Restart the node to end this alarm."
+          description: "If you have given the node another key, the transaction is of the former one, and nothing is wrong. Otherwise find out who can write to the node's database, and change its password. Restart the node to end this alarm."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProverFeesHigh
         expr: "lignum_condition{code=\"ProverFeesHigh\"} == 1"
@@ -447,7 +479,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A validator tells `watch` or `post` that it has the alarm `BatchesLate`."
+          summary: "A validator tells `watch` or `post` that it has the alarm `BatchesLate`. Or its node's final block stands, while those of other validators go on."
           description: "Tell its operator. If a third of the validators are behind, checkpoints are, too."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceIdle
@@ -455,7 +487,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A validator's node has no new final block."
+          summary: "A validator's node has no new final block, and its head does not grow either."
           description: "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourcePruned
@@ -464,7 +496,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches."
-          description: "Name an L2 node that has those blocks in `--source`. Or wait until L1 has a checkpoint beyond them, from which the validator can go on. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
+          description: "Name an L2 node that has those blocks in `--source`. Or have this node sync them again: on an OP Stack chain, let op-node derive the chain from L1 again, from before those blocks. Or wait until L1 has a checkpoint beyond them, from which the validator can go on. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceForked
         expr: "lignum_condition{code=\"SourceForked\"} == 1"
@@ -539,11 +571,19 @@ groups:
           description: "Run `lignum check source` with the validator's `--source`, and do what it says."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
-        expr: "lignum_condition{code=\"WitnessMissing\"} == 1"
+        expr: "lignum_condition{code=\"WitnessMissing\",severity=\"warning\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger."
+          summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. The alarm is blocking if the rollup has no other validator, and settlement waits for that batch."
+          description: "Run `lignum check source`, which says what the node lacks. Keep more than 1 GB free on the disk of `--data`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumWitnessMissing
+        expr: "lignum_condition{code=\"WitnessMissing\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. The alarm is blocking if the rollup has no other validator, and settlement waits for that batch."
           description: "Run `lignum check source`, which says what the node lacks. Keep more than 1 GB free on the disk of `--data`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorFailing
@@ -560,7 +600,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator's terms.json differs from that of `lignum post`. If the validator lacks a change, `post` does not ask for its signatures from that change's first batch on."
-          description: "Put the team's newest terms.json beside the join.json of the validator, and of `post`.  A validator that ignores the file needs a newer lignum."
+          description: "Put the team's newest terms.json beside the join.json of the validator, and of `post`. A validator that ignores the file needs a newer lignum."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTermsUnusable
         expr: "lignum_condition{code=\"TermsUnusable\"} == 1"
@@ -602,6 +642,14 @@ groups:
           summary: "The oldest unsettled block has been final for over twice the time in which it should settle, usually `settleWithin` of rollup.json. The message says which step that block has reached, and what the validators and L1 show of the cause."
           description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumFinalityStalled
+        expr: "lignum_condition{code=\"FinalityStalled\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The chain makes blocks, but none has become final for longer than a block should take to settle, usually `settleWithin` of rollup.json. Only final blocks settle."
+          description: "If other nodes of the chain have later final blocks, repair the validator's node and its connection to L1. Otherwise the team must check the chain's consensus. On an OP Stack chain, check at once that the batcher runs and has ether: after the sequencing window, usually 12 hours, the chain drops the blocks that it has not posted. If finality always takes so long, raise `settleWithin`. Do not weaken `source.finality`."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBacklogGrowing
         expr: "lignum_condition{code=\"BacklogGrowing\"} == 1"
         labels:
@@ -640,23 +688,39 @@ groups:
           severity: blocking
         annotations:
           summary: "All verifiers are switched off. L1 settles nothing and reverts nothing."
-          description: "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md."
+          description: "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md. If one is named already, read `SuccessorPending` first."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorPending
-        expr: "lignum_condition{code=\"SuccessorPending\"} == 1"
+        expr: "lignum_condition{code=\"SuccessorPending\",severity=\"warning\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet."
-          description: "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md."
+          summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. The alarm is blocking if that successor has a verifier with the keys of one that is switched off, or if it would stop settlement because its own verifiers are off."
+          description: "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSuccessorPending
+        expr: "lignum_condition{code=\"SuccessorPending\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. The alarm is blocking if that successor has a verifier with the keys of one that is switched off, or if it would stop settlement because its own verifiers are off."
+          description: "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
-        expr: "lignum_condition{code=\"CheckpointsStalled\"} == 1"
+        expr: "lignum_condition{code=\"CheckpointsStalled\",severity=\"warning\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`, the time within which a checkpoint should settle."
-          description: "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
+          summary: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`, the time within which a checkpoint should settle. The alarm is blocking if too few validators can sign."
+          description: "Tell the operators of any validators that the alarm names. Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumCheckpointsStalled
+        expr: "lignum_condition{code=\"CheckpointsStalled\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`, the time within which a checkpoint should settle. The alarm is blocking if too few validators can sign."
+          description: "Tell the operators of any validators that the alarm names. Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumFundRunningOut
         expr: "lignum_condition{code=\"FundRunningOut\"} == 1"
@@ -667,12 +731,20 @@ groups:
           description: "Check that the paying account has ether: it refills the fund. Any account can call `fundSettlement()` on the vault."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPayerRunningOut
-        expr: "lignum_condition{code=\"PayerRunningOut\"} == 1"
+        expr: "lignum_condition{code=\"PayerRunningOut\",severity=\"warning\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints."
-          description: "Send ether to ACCOUNT. Without it, checkpoints stop."
+          summary: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints. The alarm is blocking if it cannot pay for one."
+          description: "Send ether to ACCOUNT. Without it, checkpoints stop. If a thief has emptied that account, or the team has replaced it, send nothing: see \"Replace the paying account\" in docs/rollup/watch.md."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumPayerRunningOut
+        expr: "lignum_condition{code=\"PayerRunningOut\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints. The alarm is blocking if it cannot pay for one."
+          description: "Send ether to ACCOUNT. Without it, checkpoints stop. If a thief has emptied that account, or the team has replaced it, send nothing: see \"Replace the paying account\" in docs/rollup/watch.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumFeesUnpaid
         expr: "lignum_condition{code=\"FeesUnpaid\"} == 1"

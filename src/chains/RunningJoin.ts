@@ -43,6 +43,7 @@ export class RunningJoin {
   /** The addresses in the last file that could be used. */
   #file: Pick<JoinFile, "bootstrap"> & { readonly [Name in "ledger" | "validators"]?: JoinFile[Name] | undefined }
   #kept: ReadonlyArray<string> = []
+  #stated: JoinFile
   /** L1's validators. Undefined until L1 has told them. */
   #seated: ReadonlyArray<ValidatorKey> | undefined
   /** Also of former validators, because a reorganisation can take a hand-over back. */
@@ -50,7 +51,7 @@ export class RunningJoin {
 
   /** It follows no file. */
   constructor(first: JoinFile) {
-    this.#first = this.#file = first
+    this.#first = this.#file = this.#stated = first
     this.#join = Effect.runSync(SubscriptionRef.make(first))
     this.#urls = new Map(first.validators?.map(({ publicKey, url }) => [publicKey, url]))
   }
@@ -78,6 +79,11 @@ export class RunningJoin {
     return SubscriptionRef.getUnsafe(this.#join)
   }
 
+  /** The last file that could be used. Alarms advise from it, and no work depends on it. */
+  get stated(): JoinFile {
+    return this.#stated
+  }
+
   /** The present value, then every change. */
   get changes(): Stream.Stream<JoinFile> {
     return SubscriptionRef.changes(this.#join)
@@ -101,6 +107,7 @@ export class RunningJoin {
     const canMove = this.#first.ledger !== undefined && file.ledger !== undefined
     const followed = addresses.filter((name) => !fixed.includes(name) && (canMove || name !== "ledger.url"))
     const changed = changedFields(encode(this.#first), encode(file))
+    this.#stated = file
     this.#kept = changed.filter((name) => !isAmong([...onL1, ...followed, ...unused], name))
     const ignores = (name: string): boolean => isAmong([...fixed, ...unused], name)
     this.#file = {

@@ -41,6 +41,10 @@ export const post = Command.make(
       Flag.withDescription("Install this successor when its delay has passed"),
       Flag.withDefault(undefined)
     ),
+    switchOn: Flag.String("switch-on").pipe(
+      Flag.withDescription("Let --install undo this switch-off, as SYSTEM@SUCCESSOR; repeatable"),
+      Flag.atLeast(0)
+    ),
     ...serverFlags(0),
     hostNames: hostNamesFlag
   },

@@ -10,11 +10,12 @@ import { writeJson } from "../platform/config/ConfigurationFile.ts"
 import { draftRevert } from "../rollup/decisions/EarlyRevert.ts"
 import { executorOf } from "../rollup/decisions/GovernorReview.ts"
 import { type AnyDecision, encodeProposal, refuse } from "../rollup/decisions/Proposal.ts"
-import { draftHandOver, draftRoleChange, draftSuccessor, draftSwitchOff, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
+import { draftHandOver, draftRoleChange, draftSuccessor, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Progress.ts"
 import { safeFileOf } from "../rollup/decisions/SafeFile.ts"
+import { draftSwitchOff } from "../rollup/decisions/SwitchOff.ts"
 import { openRollup, readProposal, rollupFlags } from "./deciding.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { toStderr, withSentences } from "./log.ts"
@@ -35,6 +36,9 @@ const blockFlag = (name: string, description: string): Flag.Flag<number | undefi
     Flag.withDescription(description),
     Flag.withDefault(undefined)
   )
+
+const switchFlag = (name: string, description: string): Flag.Flag<boolean> =>
+  Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false))
 
 const forValidators = (out: string): string =>
   `Each runs ${shellCommand("lignum", "validator", "approve", out)} with --key-file, --join and --l1. ` +
@@ -92,10 +96,11 @@ const switchOff = Command.make(
   "switch-off",
   {
     system: Argument.String("system").pipe(Argument.withDescription("Name of the proof system, as in join.json")),
+    inSuccessor: switchFlag("in-successor", "Switch off the named successor's verifier that has this system's keys"),
     ...rollupFlags,
     ...output
   },
-  (flags) => write(flags, openRollup(flags), (files, registry) => draftSwitchOff(files, registry, flags.system))
+  (flags) => write(flags, openRollup(flags), (files, registry) => draftSwitchOff(files, registry, flags.system, flags.inSuccessor))
 ).pipe(
   Command.withDescription("Propose that L1 refuses the proofs of one system at once"),
   Command.withExamples([{
@@ -168,9 +173,6 @@ const windDown = Command.make(
     description: "Provers keep their credits and bonds"
   }])
 )
-
-const switchFlag = (name: string, description: string): Flag.Flag<boolean> =>
-  Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false))
 
 const governor = Command.make(
   "governor",

@@ -4,7 +4,7 @@
 import { Console, Effect, Option, Schedule, Schema, type Scope, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
-import { JoinFile, readJoinFile } from "../chains/JoinFile.ts"
+import { readJoinFile } from "../chains/JoinFile.ts"
 import { RunningJoin } from "../chains/RunningJoin.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { l1Flag } from "./urlFlags.ts"
@@ -85,8 +85,8 @@ export const watch = Command.make(
       return yield* new CannotWatch({ message: "--host and --host-name are for the page: add --port." })
     }
     yield* warnOfVariables("watch", ["LIGNUM_L1_URL"])
-    const file = yield* readJoinFile(given.join)
-    const join = Option.isSome(account) ? new JoinFile({ ...file, payer: account.value }) : file
+    const join = yield* readJoinFile(given.join)
+    const payer = Option.getOrUndefined(account)
     const url = l1 ?? (yield* l1Variable) ?? join.l1.url
     if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.` })
     const host = Option.getOrElse(given.host, () => "127.0.0.1")
@@ -95,10 +95,10 @@ export const watch = Command.make(
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
       const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms))
-      const unused = ["bootstrap", ...Option.isSome(account) ? ["payer"] : []]
-      const running = once ? new RunningJoin(file) : yield* RunningJoin.follow(given.join, file, { unused })
+      const unused = ["bootstrap", "payer"]
+      const running = once ? new RunningJoin(join) : yield* RunningJoin.follow(given.join, join, { unused })
       if (!once) yield* followSettleWithin(given.join, settleWithin)
-      const options: WatchOptions = { program: "watch", join, running, settleWithin, terms, url, hostNames: [host, ...hostNames] }
+      const options: WatchOptions = { program: "watch", join, payer, running, settleWithin, terms, url, hostNames: [host, ...hostNames] }
       if (once) return yield* Console.log((json ? statusJson : textOf)(yield* readOnce(options)))
       const { routes, status } = yield* startWatch(options)
       const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined

@@ -7,6 +7,7 @@ import { decodeFunctionData } from "viem"
 import { L1StepFailed } from "../../src/chains/l1/account/AccountSteps.ts"
 import type { L1Account, Transaction } from "../../src/chains/l1/account/L1Account.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../src/chains/l1/contracts/abi.ts"
+import { sameKeys } from "../../src/chains/l1/contracts/Objections.ts"
 import type { L1 } from "../../src/chains/l1/L1.ts"
 import { sumOf } from "../../src/domain/Amount.ts"
 import { Checkpoint, QuorumCertificate } from "../../src/domain/Checkpoint.ts"
@@ -17,6 +18,13 @@ import { type ModelBlock, type ModelChain, nonceIn } from "../../src/laboratory/
 import { errorOf } from "../../src/laboratory/ModelExecution.ts"
 import { hashOf, type ModelCall, ModelTransaction, rawOf } from "../../src/laboratory/ModelTransaction.ts"
 import type { PostingGetters } from "../../src/rollup/posting/PostingGetters.ts"
+
+/** As for a poster with the first `join.json`. */
+const objectionsIn = ({ office: { named }, systems }, first) => {
+  const off = [...first.systems].filter(([id]) => !systems.has(id)).map(([id, { keys = null }]) => ({ system: `system-${id}`, id, keys }))
+  const verifiers = [...named?.systems ?? []].map(([id, { keys = null }]) => ({ id, keys }))
+  return { revivals: sameKeys(verifiers, off), isDisabled: named?.systems.size === 0 }
+}
 
 type Chain = ModelChain["Service"]
 
@@ -92,10 +100,11 @@ export const modelGetters = (chain: Chain): PostingGetters["Service"] => ({
       return { head: state.registry.headId, epoch, fund, backed, disowned, paid: unallocated + claimed.fees - owed }
     }),
   officeAt: (number) =>
-    Effect.map(blockAt(chain, number), ({ state, timestamp }) => {
+    Effect.zipWith(blockAt(chain, number), blockAt(chain, 0), ({ state, timestamp }, first) => {
       const { proofDeadline, successionDelay, turnLength } = state.parameters
       const seen = { ...observe(state, timestamp, []), proofDeadline: BigInt(proofDeadline), turnLength: BigInt(turnLength) }
-      return { stateUpdate: seen.stateUpdate, isRevertEarly: isRevertEarly(seen), namesWindDown: false, successionDelay }
+      const objections = objectionsIn(state, first.state)
+      return { stateUpdate: seen.stateUpdate, isRevertEarly: isRevertEarly(seen), namesWindDown: false, successionDelay, objections }
     }),
   validators: Effect.map(chain.blocks, validatorsIn),
   numberOf: (id) => Effect.map(chain.head, ({ state }) => state.registry.records.get(id)?.number ?? 0),

@@ -73,18 +73,27 @@ export const validatingConditions = {
   }),
   ValidatorBehind: kind({
     severity: "warning",
-    meaning: "A validator tells `watch` or `post` that it has the alarm `BatchesLate`.",
-    facts: { validator: Schema.String, lag: Schema.Finite },
+    meaning: "A validator tells `watch` or `post` that it has the alarm `BatchesLate`. Or its node's final block stands, " +
+      "while those of other validators go on.",
+    facts: {
+      validator: Schema.String,
+      lag: Schema.Finite,
+      /** The final blocks of its node, and of the furthest one. */
+      heights: Schema.optionalKey(Schema.Struct({ own: Schema.Int, others: Schema.Int }))
+    },
     about: "validator",
-    message: ({ lag, validator }) => `the validator at ${validator} is ${spanText(lag)} behind the chain`,
+    message: ({ heights, lag, validator }) =>
+      `the validator at ${validator} is ${spanText(lag)} behind the chain` +
+      (heights === undefined ? "" : `: its node's final block stays at ${heights.own}, and another validator's is ${heights.others}`),
     cure: () => "Tell its operator. If a third of the validators are behind, checkpoints are, too."
   }),
   SourceIdle: kind({
     severity: "warning",
     after: "15 minutes",
-    meaning: "A validator's node has no new final block.",
-    facts: { height: Schema.Int },
-    message: ({ height }) => `the chain's node has had no final block after ${height} for 15 minutes`,
+    meaning: "A validator's node has no new final block, and its head does not grow either.",
+    facts: { height: Schema.Int, head: Schema.optionalKey(Schema.Int) },
+    message: ({ head, height }) =>
+      `the chain's node has had no final block after ${height} for 15 minutes${head === undefined ? "" : `, and its head stays at ${head}`}`,
     cure: () => "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users."
   }),
   SourcePruned: kind({
@@ -94,8 +103,9 @@ export const validatingConditions = {
     facts,
     message: ({ reason }) => `the chain's node is pruned: ${reason}`,
     cure: () =>
-      "Name an L2 node that has those blocks in `--source`. Or wait until L1 has a checkpoint beyond them, from which " +
-      "the validator can go on. " + unreadable
+      "Name an L2 node that has those blocks in `--source`. Or have this node sync them again: on an OP Stack chain, let " +
+      "op-node derive the chain from L1 again, from before those blocks. Or wait until L1 has a checkpoint beyond them, " +
+      "from which the validator can go on. " + unreadable
   }),
   SourceForked: kind({
     severity: "blocking",
@@ -181,9 +191,11 @@ export const validatingConditions = {
   WitnessMissing: kind({
     severity: "warning",
     after: "10 seconds",
-    meaning: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger.",
-    facts,
-    message: ({ reason }) => `this validator has no witness of ${reason}`,
+    meaning: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. " +
+      "The alarm is blocking if the rollup has no other validator, and settlement waits for that batch.",
+    facts: { ...facts, stops: Schema.optionalKey(Schema.Boolean) },
+    blocks: ({ stops = false }) => stops,
+    message: ({ reason, stops }) => `this validator has no witness of ${reason}${stops ? "; the rollup has no other validator, so settlement stops here" : ""}`,
     cure: () =>
       "Run `lignum check source`, which says what the node lacks. " +
       "Keep more than 1 GB free on the disk of `--data`."
@@ -206,7 +218,7 @@ export const validatingConditions = {
     about: "validator",
     message: ({ reason, validator }) => `the validator ${validator} ${reason}`,
     cure: () =>
-      "Put the team's newest terms.json beside the join.json of the validator, and of `post`.  " +
+      "Put the team's newest terms.json beside the join.json of the validator, and of `post`. " +
       "A validator that ignores the file needs a newer lignum."
   }),
   TermsUnusable: kind({

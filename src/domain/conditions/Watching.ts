@@ -2,12 +2,28 @@
  * Conditions of a rollup as a whole, which anyone can find on L1. Times are in milliseconds, and amounts in wei.
  */
 import { Schema } from "effect"
+import { explainRevivals, lacksVerifier, Revival, revivalCure } from "../contracts/Revival.ts"
 import { ether } from "../Ether.ts"
 import { Address } from "../Hash.ts"
 import { spanText } from "../SpanText.ts"
 import { kind } from "./Kind.ts"
 
 const when = (left: number): string => left > 0 ? `in ${spanText(left)}` : "now"
+
+const Revivals = Schema.optionalKey(Schema.NonEmptyArray(Revival))
+
+const needsSuccessor = "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md."
+
+const givesKeys = "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md."
+
+const findPoster = "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
+
+const fundPayer = (account: string): string =>
+  `Send ether to ${account}. Without it, checkpoints stop. If a thief has emptied that account, or the team has ` +
+  "replaced it, send nothing: see \"Replace the paying account\" in docs/rollup/watch.md."
+
+const fundUnknownPayer = "The team must send ether to the account that its `lignum post` or its sequencer names. " +
+  "Do not take the address from this program, which only infers it from L1: it may be a former account, or a thief's."
 
 export const watchingConditions = {
   SettlementOverdue: kind({
@@ -29,6 +45,21 @@ export const watchingConditions = {
     cure: ({ cures }) => cures.join(" "),
     usualCure: "The alarm says who must act: the team, a validator's operator or the provers. " +
       "Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md."
+  }),
+  FinalityStalled: kind({
+    severity: "blocking",
+    meaning: "The chain makes blocks, but none has become final for longer than a block should take to settle, usually " +
+      "`settleWithin` of rollup.json. Only final blocks settle.",
+    /** `validators` are those that see it, unless all do. */
+    facts: { final: Schema.Int, head: Schema.Int, lasting: Schema.Finite, validators: Schema.optionalKey(Schema.Array(Schema.String)) },
+    message: ({ final, head, lasting, validators }) =>
+      `the chain's head has grown to block ${head}, but its final block has stayed at ${final} for ${spanText(lasting)}, ` +
+      `so no later block can settle${validators === undefined ? "" : `; that is so at ${validators.join(" and ")}`}`,
+    cure: () =>
+      "If other nodes of the chain have later final blocks, repair the validator's node and its connection to L1. " +
+      "Otherwise the team must check the chain's consensus. On an OP Stack chain, check at once that the batcher runs and has " +
+      "ether: after the sequencing window, usually 12 hours, the chain drops the blocks that it has not posted. " +
+      "If finality always takes so long, raise `settleWithin`. Do not weaken `source.finality`."
   }),
   BacklogGrowing: kind({
     severity: "warning",
@@ -77,26 +108,66 @@ export const watchingConditions = {
   VerifiersOff: kind({
     severity: "blocking",
     meaning: "All verifiers are switched off. L1 settles nothing and reverts nothing.",
-    facts: {},
+    /** `successor` is the named one, and `revivals` are its verifiers with the keys that are switched off. */
+    facts: { successor: Schema.optionalKey(Address), revivals: Revivals },
     message: (_, { one }) => `all verifiers are switched off, so no ${one} can be settled`,
-    cure: () => "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md."
+    cure: ({ revivals, successor }) => {
+      if (successor === undefined) return needsSuccessor
+      return revivals === undefined
+        ? `Settlement goes on once the named successor ${successor} is installed.`
+        : `Do not install the named successor ${successor} unless the keys are sound: it ${explainRevivals(revivals)}. ` +
+          "`SuccessorPending` says how to stop it."
+    },
+    usualCure: `${needsSuccessor} If one is named already, read \`SuccessorPending\` first.`
   }),
   SuccessorPending: kind({
     severity: "warning",
-    meaning: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet.",
-    facts: { contract: Address, left: Schema.Finite, skipsProofsTo: Schema.optionalKey(Schema.Int) },
-    message: ({ contract, left, skipsProofsTo }, { one }) =>
+    meaning: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. " +
+      "The alarm is blocking if that successor has a verifier with the keys of one that is switched off, " +
+      "or if it would stop settlement because its own verifiers are off.",
+    facts: {
+      contract: Address,
+      left: Schema.Finite,
+      skipsProofsTo: Schema.optionalKey(Schema.Int),
+      revivals: Revivals,
+      /** Whether all verifiers are off: the successor's, and those of the active contract. */
+      isDisabled: Schema.optionalKey(Schema.Boolean),
+      isSettlingOff: Schema.optionalKey(Schema.Boolean)
+    },
+    blocks: ({ isDisabled = false, isSettlingOff = false, revivals }) => revivals !== undefined || (isDisabled && !isSettlingOff),
+    message: ({ contract, isDisabled, left, revivals, skipsProofsTo }, { one }) =>
       `a decision has named ${contract} as the next contract that verifies proofs: anyone can install it ${when(left)}` +
-      (skipsProofsTo === undefined ? "" : `. It skips the proofs up to ${one} ${skipsProofsTo}`),
-    cure: () => "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md."
+      (skipsProofsTo === undefined ? "" : `. It skips the proofs up to ${one} ${skipsProofsTo}`) +
+      (revivals === undefined ? "" : `. It ${explainRevivals(revivals)}`) +
+      (isDisabled ? `. It ${lacksVerifier}` : ""),
+    cure: ({ isDisabled, revivals }) => {
+      if (isDisabled) return "Withdraw it with `lignum propose upgrade --withdraw` before it is due, or propose another upgrade."
+      if (revivals === undefined) return givesKeys
+      return `${revivalCure(revivals)} If the keys are sound, as in a restart of the ledger, the installation ends this alarm.`
+    },
+    usualCure: `${givesKeys} If it undoes a switch-off, follow "Switch a verifier off" there before it is due.`
   }),
   CheckpointsStalled: kind({
     severity: "warning",
     meaning: "A checkpoint is late by four planned intervals or an hour, and L1 has had none for half of `targetLag`, " +
-      "the time within which a checkpoint should settle.",
-    facts: { age: Schema.Finite },
-    message: ({ age }) => `L1 has registered no checkpoint for ${spanText(age)}`,
-    cure: () => "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
+      "the time within which a checkpoint should settle. The alarm is blocking if too few validators can sign.",
+    facts: {
+      age: Schema.Finite,
+      /** Each names a validator that cannot sign, and why. */
+      faults: Schema.optionalKey(Schema.Array(Schema.String)),
+      lacksQuorum: Schema.optionalKey(Schema.Boolean),
+      awaitsFinality: Schema.optionalKey(Schema.Boolean)
+    },
+    blocks: ({ lacksQuorum = false }) => lacksQuorum,
+    message: ({ age, faults = [], lacksQuorum }) =>
+      [`L1 has registered no checkpoint for ${spanText(age)}${lacksQuorum ? ", and too few validators can sign" : ""}`, ...faults].join("; "),
+    cure: ({ awaitsFinality, lacksQuorum }) => {
+      if (lacksQuorum) return "The operators of these validators must bring them back. Each validator's page says how."
+      return awaitsFinality
+        ? "The chain has blocks that are not final yet. Check its finality, and read the log of `lignum post`."
+        : findPoster
+    },
+    usualCure: `Tell the operators of any validators that the alarm names. ${findPoster}`
   }),
   FundRunningOut: kind({
     severity: "warning",
@@ -107,12 +178,22 @@ export const watchingConditions = {
   }),
   PayerRunningOut: kind({
     severity: "warning",
-    meaning: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints.",
-    facts: { account: Address, holds: Schema.BigIntFromString, left: Schema.NullOr(Schema.Finite) },
-    message: ({ holds, left }) =>
+    meaning: "The account that pays for the rollup lasts for less than three days, or cannot pay the gas of ten checkpoints. " +
+      "The alarm is blocking if it cannot pay for one.",
+    facts: {
+      account: Address,
+      holds: Schema.BigIntFromString,
+      left: Schema.NullOr(Schema.Finite),
+      /** Whether the program cannot tell that the account is still the team's. */
+      isGuess: Schema.optionalKey(Schema.Boolean),
+      isEmpty: Schema.optionalKey(Schema.Boolean)
+    },
+    blocks: ({ isEmpty = false, isGuess = false }) => isEmpty && !isGuess,
+    message: ({ holds, isEmpty, left }) =>
       `the paying account holds ${ether(holds)}, ` +
-      (left === null ? "less than the gas of ten checkpoints" : `which lasts about ${spanText(left)}`),
-    cure: ({ account }) => `Send ether to ${account}. Without it, checkpoints stop.`
+      (left === null ? `less than the gas of ${isEmpty ? "one checkpoint" : "ten checkpoints"}` : `which lasts about ${spanText(left)}`),
+    cure: ({ account, isGuess }) => isGuess ? fundUnknownPayer : fundPayer(account),
+    usualCure: fundPayer("ACCOUNT")
   }),
   FeesUnpaid: kind({
     severity: "warning",

@@ -36,6 +36,8 @@ export const Offer = Schema.Struct({
   newest: Schema.optionalKey(Schema.Int),
   /** The height of its node's newest final block. */
   finalHeight: Schema.optionalKey(Height),
+  /** Its node's final block and newest block, if the newest one has grown while the final one stood. */
+  unfinal: Schema.optionalKey(Schema.Struct({ final: Height, head: Height })),
   /** Set if final blocks have waited too long for a multiple of the interval. */
   isOverdue: Schema.optionalKey(Schema.Boolean),
   /** A cut after the head that it has signed, and has not abandoned. */

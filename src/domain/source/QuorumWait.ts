@@ -7,6 +7,7 @@
  */
 import type { Checkpoint } from "../Checkpoint.ts"
 import { quorumOf } from "../QuorumCertificate.ts"
+import type { Offer } from "./Offer.ts"
 
 /** What a poster waits for. */
 export interface Wait {
@@ -16,6 +17,8 @@ export interface Wait {
   readonly isIdle: boolean
   /** Whether blocks wait, and only a further block can end that. */
   readonly needsBlock?: boolean
+  /** Whether the chain makes blocks that are not final yet. Only the watcher knows when that has lasted too long. */
+  readonly awaitsFinality?: boolean
   /** The planned milliseconds between two checkpoints, if they can change. */
   readonly interval?: number
 }
@@ -27,6 +30,7 @@ export interface LastAnswer {
   /** The number of its newest batch, if it tells that. */
   readonly newest?: number | undefined
   readonly isOverdue?: boolean | undefined
+  readonly unfinal?: Offer["unfinal"] | undefined
   readonly fault?: string | undefined
 }
 
@@ -60,6 +64,11 @@ export const quorumWait = (answers: ReadonlyArray<LastAnswer>, head: number, che
   )
   const firsts = new Set(answers.flatMap(({ checkpoints }) => checkpoints?.[0]?.id ?? []))
   const hint = firsts.size > 1 ? ["The offers differ: compare the validators' join.json, terms.json, versions and nodes"] : []
+  const unfinal = sound.find((answer) => answer.unfinal !== undefined)?.unfinal
+  if ((isIdle || needsBlock) && unfinal !== undefined) {
+    const goal = `the chain to finalize its blocks ${unfinal.final + 1} to ${unfinal.head}`
+    return { isIdle, awaitsFinality: isIdle, text: [goal, ...groups].join(". ") }
+  }
   const goal = isIdle
     ? `the chain to complete batch ${due}`
     : needsBlock

@@ -9,6 +9,9 @@ import { Height } from "./SourceChain.ts"
 
 const Known = Schema.NullOr(Height)
 
+/** Version 0.5.0 leaves `stopsSigning` out. */
+const ReportedAlarm = Schema.Struct({ code: Schema.String, message: Schema.String, stopsSigning: Schema.optionalKey(Schema.Boolean) })
+
 export const ValidatorReport = Schema.Struct({
   /** The chain's last block at each step of its way. The node's two are from its last answer. */
   heights: Schema.Struct({ head: Known, final: Known, batched: Known, checkpointed: Known }),
@@ -17,10 +20,12 @@ export const ValidatorReport = Schema.Struct({
   oldest: Schema.NullOr(Schema.Struct({ height: Height, waited: Schema.Finite })),
   /** The milliseconds since its node's newest final block became final. */
   quietFor: Schema.Finite,
+  /** The milliseconds for which its node's head has grown while the final block stood. Absent if it has not. */
+  unfinalFor: Schema.optionalKey(Schema.Finite),
   /** Whether the validator lacks the settled batch, or has not heard from its node. `oldest` then says nothing. */
   isBlind: Schema.Boolean,
   /** Its own alarms, without those of the whole rollup. */
-  alarms: Schema.Array(Schema.Struct({ code: Schema.String, message: Schema.String })).check(Schema.isMaxLength(64))
+  alarms: Schema.Array(ReportedAlarm).check(Schema.isMaxLength(64))
 })
 export type ValidatorReport = typeof ValidatorReport.Type
 

@@ -3,11 +3,13 @@
  */
 import { Effect, Result } from "effect"
 import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import type { Objections } from "../../chains/l1/contracts/Objections.ts"
 import { isWindDown } from "../../chains/l1/contracts/Successors.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import { explainRevivals, lacksVerifier, revivalCure, switchOnFlags } from "../../domain/contracts/Revival.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
@@ -20,6 +22,7 @@ import { type L1Step, recordHandOver, recordUpgrade, type RollupFiles } from "./
 import { isSafeFile, readSafeFile } from "./SafeFile.ts"
 import { installSuccessor, sendDecision, type Sender, sendUnlessDone } from "./Sending.ts"
 import { readRegistry, readProgress, type Registry } from "./Progress.ts"
+import { objectionsTo } from "./SwitchOff.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { unsettledBlocks } from "./UnsettledBlocks.ts"
 import { payOut } from "./WindDown.ts"
@@ -47,14 +50,26 @@ const countApprovals = Effect.fnUntraced(
   }
 )
 
+/** Warns of all that speaks against installing the named successor. */
+const warnOfSuccessor = Effect.fnUntraced(function*(rollup: RollupFiles, registry: Registry): L1Step<Objections> {
+  const objections = yield* objectionsTo(rollup, registry, registry.named)
+  const { isDisabled, revivals } = objections
+  const subject = `the named successor ${registry.named}, which is due at ${timeOf(registry.dueAt)},`
+  if (revivals.length > 0) yield* Effect.logWarning(`${subject} ${explainRevivals(revivals)}. ${revivalCure(revivals)}`)
+  if (isDisabled) yield* Effect.logWarning(`${subject} ${lacksVerifier}. Withdraw it with \`lignum propose upgrade --withdraw\``)
+  return objections
+})
+
 const announce = Effect.fnUntraced(
-  function*(rollup: RollupFiles, { delay, dueAt, named }: Registry, ends: boolean): L1Step<void> {
+  function*({ delay, dueAt, named }: Registry, ends: boolean, { isDisabled, revivals }: Objections): L1Step<void> {
+    if (isDisabled) return
     const [from, until] = [timeOf(dueAt), timeOf(dueAt + delay)]
     yield* Effect.logInfo(
       `the successor ${named} is named. To install it, run this command again between ${from} and ${until}`
     )
     if (ends) return yield* Effect.logInfo(`tell the provers and the users that no block may settle after ${from}`)
-    yield* Effect.logInfo(`to have it installed unattended, restart \`lignum post\` with --install ${named}`)
+    const consent = revivals.length === 0 ? "" : `. If its keys are sound, add ${switchOnFlags(revivals, named)}`
+    yield* Effect.logInfo(`to have it installed unattended, restart \`lignum post\` with --install ${named}${consent}`)
     yield* Effect.logInfo(
       `tell the provers to fetch the new keys before ${from}. ` +
         "A node that has the new key folder beside the present one in `proving.keys` changes over by itself"
@@ -78,10 +93,15 @@ const completeSuccession = Effect.fnUntraced(
     const ends = yield* readL1("reading the successor", (client) => isWindDown(client, contract))
     if (inOffice !== contract) {
       if (named !== contract) return yield* refuse(`L1 no longer names ${contract}. Run this again to see why`)
-      if (now < dueAt) return yield* announce(rollup, registry, ends)
       if (now >= dueAt + delay)
         return yield* refuse(`the time to install ${contract} ended at ${timeOf(dueAt + delay)}. Propose it again`)
+      const objections = yield* warnOfSuccessor(rollup, registry)
+      if (now < dueAt) return yield* announce(registry, ends, objections)
       if (ends) yield* expectSettled(rollup, inOffice, goOn)
+      const isDoubtful = objections.isDisabled || objections.revivals.length > 0
+      if (isDoubtful && !(yield* goOn("Install the successor in spite of that?"))) {
+        return yield* refuse("the successor is not installed, because you declined. Any other account can still install it")
+      }
     }
     yield* installSuccessor(rollup, contract)
     yield* Effect.logInfo(`the successor ${contract} is active`)
@@ -121,6 +141,15 @@ const completeRevert = Effect.fnUntraced(function*(rollup: RollupFiles & Sender,
     if (call !== undefined) yield* sendUnlessDone(rollup, { step: `reverting ${checkpoints}`, call, isDone })
   }
   yield* Effect.logInfo(`L1 has reverted ${checkpoints}. The validators replace them once L1 has finalized that`)
+})
+
+const completeSwitchOff = Effect.fnUntraced(function*(rollup: RollupFiles, { stateUpdate, system }: DecisionOf<"switch-off">): L1Step<void> {
+  const registry = yield* readRegistry(rollup)
+  const { delay, dueAt, named, now } = registry
+  const name = Object.entries(rollup.deployment.proofSystems).find(([, { id }]) => id === system)?.[0]
+  const which = stateUpdate === named ? `${system} of the named successor` : name ?? system
+  yield* Effect.logInfo(`the verifier of proof system ${which} is switched off`)
+  if (named !== zeroAddress && now <= dueAt + delay) yield* warnOfSuccessor(rollup, registry)
 })
 
 interface Decided {
@@ -186,10 +215,8 @@ export const decide = Effect.fn("decide")(
             : `${pendingGovernor} can now take the role: \`lignum propose governor --accept\` writes its file`
         )
       }
-      case "switch-off": {
-        const name = Object.entries(rollup.deployment.proofSystems).find(([, { id }]) => id === decision.system)?.[0]
-        return yield* Effect.logInfo(`the verifier of proof system ${name ?? decision.system} is switched off`)
-      }
+      case "switch-off":
+        return yield* completeSwitchOff(rollup, decision)
       case "revert":
         return yield* completeRevert(rollup, decision)
       case "successor":

@@ -95,6 +95,11 @@ const whyNotTheirs = (decision: AnyDecision, { governor = zeroAddress }: Registr
   return `only the governor ${governor} decides this. Its owners read the proposal with \`lignum review\``
 }
 
+/** Whether L1 takes a decision about this state update. A switch-off may also concern the named successor (ST-11). */
+const isOpenTo = ({ kind, stateUpdate }: Extract<AnyDecision, { stateUpdate: Address }>, { inOffice, named }: Registry): boolean => {
+  return stateUpdate === inOffice || (kind === "switch-off" && stateUpdate === named && named !== zeroAddress)
+}
+
 /** Only a certificate is bound to the epoch and to the number of namings. A governor's call outlasts both. */
 const whyStale = ({ decision, epoch, validUntil }: AnyProposal, registry: Registry, by: Party): string | undefined => {
   if (decision.kind === "accept-governor") {
@@ -107,7 +112,7 @@ const whyStale = ({ decision, epoch, validUntil }: AnyProposal, registry: Regist
   if (by === "validators" && decision.kind === "successor" && decision.namings !== registry.namings) {
     return "the validators have made another decision on a successor"
   }
-  if ("stateUpdate" in decision && decision.stateUpdate !== registry.inOffice) {
+  if ("stateUpdate" in decision && !isOpenTo(decision, registry)) {
     return `the contract StateUpdate ${decision.stateUpdate} is not active`
   }
   return registry.now >= validUntil ? `it expired at ${timeOf(validUntil)}` : undefined
@@ -145,9 +150,9 @@ export const readProgress = Effect.fnUntraced(function*(
     const progress = progressOf(proposal, registry, revert.is === "decided", by)
     return progress.is === "open" ? revert : progress
   }
-  const isSwitchedOff = decision.kind === "switch-off" && decision.stateUpdate === inOffice &&
+  const isSwitchedOff = decision.kind === "switch-off" && isOpenTo(decision, registry) &&
     (yield* readL1("reading the verifier", (client) => {
-      return readOne(client, blockNumber, stateUpdateGetters(inOffice).verifierOf(decision.system))
+      return readOne(client, blockNumber, stateUpdateGetters(decision.stateUpdate).verifierOf(decision.system))
     })) === zeroAddress
   return progressOf(proposal, registry, isSwitchedOff, by)
 })

@@ -4,10 +4,10 @@
 import { Effect } from "effect"
 import { encodeDeployData, type Hex } from "viem"
 import { writeJoinFile } from "../../chains/JoinFile.ts"
-import { payerOf, type RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { payerOf } from "../../chains/l1/account/Registration.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { verifierIn, verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
+import { verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
@@ -35,24 +35,6 @@ import { readPayee, windDownCode, windDownSource } from "./WindDown.ts"
 export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): L1Step<Decision> {
   return { kind: "hand-over", validators: (yield* readRollupFile(config)).validators }
 })
-
-export const draftSwitchOff = Effect.fnUntraced(
-  function*(rollup: RollupContracts, registry: Registry, name: string): L1Step<Decision> {
-    const { proofSystems } = rollup.deployment
-    if (!Object.hasOwn(proofSystems, name)) {
-      return yield* refuse(
-        `the rollup has no proof system ${name}. Name one of these: ${Object.keys(proofSystems).join(", ")}`
-      )
-    }
-    const { id, verifier } = proofSystems[name]!
-    const found = yield* readL1("reading the verifier", (client) => verifierIn(client, registry.inOffice, id))
-    if (found === zeroAddress) return yield* refuse(`${name} is switched off already`)
-    // A successor numbers its proof systems anew.
-    if (found !== verifier)
-      return yield* refuse("join.json is not that of the active contract StateUpdate. `lignum deploy` writes it again")
-    return { kind: "switch-off", stateUpdate: registry.inOffice, system: id }
-  }
-)
 
 /** @param to the next governor, or what happens to the open offer */
 export const draftRoleChange = Effect.fnUntraced(function*(

@@ -5,8 +5,8 @@ import { Effect, Result } from "effect"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { lostKeyWarning, spareKeys, spareKeysText } from "../../chains/l1/contracts/Governance.ts"
-import { verifierIn, verifiersIn } from "../../chains/l1/contracts/Successors.ts"
 import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
+import { explainRevivals } from "../../domain/contracts/Revival.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf, signDigest, type ValidatorKey, type ValidatorKeyPair, verifyPossession } from "../../domain/QuorumCertificate.ts"
 import { describeRevert } from "./EarlyRevert.ts"
@@ -25,7 +25,8 @@ import {
   timeOf
 } from "./Proposal.ts"
 import { readRegistry, readProgress, type Registry } from "./Progress.ts"
-import { describeSuccessor, keysIn, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
+import { describeSuccessor, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
+import { describeSwitchOff, objectionsTo } from "./SwitchOff.ts"
 
 export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built">> {
   readonly deployment: Review["deployment"]
@@ -73,24 +74,6 @@ const describeHandOver = Effect.fnUntraced(function*(
   ]
 })
 
-const describeSwitchOff = async (review: Review, { stateUpdate, system }: DecisionOf<"switch-off">): Promise<Lines> => {
-  const verifier = await verifierIn(review.client, stateUpdate, system)
-  const name = Object.entries(review.deployment.proofSystems).find(([, known]) => known.verifier === verifier)?.[0]
-  const others = (await verifiersIn(review.client, stateUpdate)).length - 1
-  const { delay, named } = review.registry
-  return [
-    `SWITCH-OFF: from now on, L1 refuses the proofs of ${name ?? `system ${system}`}. Only an upgrade can undo that.`,
-    `It is proof system ${system} of ${stateUpdate}.`,
-    `Its verifier is ${verifier}, with the verifying keys ${await keysIn(review, verifier)}.`,
-    others > 0
-      ? `Verifiers that stay on: ${others}.`
-      : `WARNING: it is the last verifier. No block settles until an upgrade, which takes ${spanOf(delay)}.`,
-    ...named === zeroAddress
-      ? []
-      : [`The named successor ${named} keeps its verifiers. Withdraw it if they have the same flaw.`]
-  ]
-}
-
 const describe = Effect.fnUntraced(
   function*(review: Reviewer & Review, decision: AnyDecision): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
     if (isRoleChange(decision)) {
@@ -109,8 +92,11 @@ const describe = Effect.fnUntraced(
         ...governor === zeroAddress ? [] : [later]
       ]
     }
+    const described = yield* describeSuccessor({ ...review, ...decision })
+    const { revivals } = yield* objectionsTo(review, review.registry, decision.contract)
     return [
-      ...yield* describeSuccessor({ ...review, ...decision }),
+      ...described,
+      ...revivals.length === 0 ? [] : [`WARNING: it ${explainRevivals(revivals)}. Approve that only if those keys are sound.`],
       ...named === zeroAddress ? [] : [`This cancels the earlier naming of ${named}.`],
       `It can become active ${spanOf(delay)} after the decision. Until it does, another decision can withdraw it.`
     ]

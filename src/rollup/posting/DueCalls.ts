@@ -11,8 +11,10 @@ import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { Transaction } from "../../chains/l1/account/L1Account.ts"
 import { TxManager } from "../../chains/l1/account/TxManager.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import { noObjections } from "../../chains/l1/contracts/Objections.ts"
 import type { Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { encodeCheckpoint } from "../../domain/Checkpoint.ts"
+import { consentTo, explainRevivals, lacksVerifier, revivalCure, switchOnFlags } from "../../domain/contracts/Revival.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
@@ -23,6 +25,8 @@ import { type Office, PostingGetters } from "./PostingGetters.ts"
 export interface DueOptions {
   /** The successor to install when it is due. No other one is, because stolen keys may have named it. */
   readonly install?: Address | undefined
+  /** The switch-offs that the successor may undo, each as `SYSTEM@SUCCESSOR`. Only the team knows why they were decided. */
+  readonly switchOn?: ReadonlyArray<string> | undefined
   /** Whether another account pays. That one's poster gets a head start, so that no two send the same call. */
   readonly registersOnly?: boolean | undefined
 }
@@ -45,17 +49,25 @@ type Due = keyof typeof steps
 
 class NotInstalled extends Data.TaggedError("NotInstalled")<{ readonly message: string }> {}
 
-const whyNotInstalled = ({ namesWindDown, successionDelay }: Office, { block, successor }: Rollup): string | undefined => {
+/** The team may have given its order days before a switch-off, so the order alone does not cover one. */
+const whyNotInstalled = (office: Office, { block, successor }: Rollup, { install, switchOn = [] }: DueOptions): string | undefined => {
+  const { namesWindDown, objections: { isDisabled, revivals } = noObjections, successionDelay } = office
   const endsAt = Number(successor?.dueAt) + successionDelay
   if (block.timestamp > endsAt) return `the time for that ended at ${timeOf(endsAt)}. Propose the upgrade again, or remove --install`
-  return namesWindDown ? "it winds the rollup down. Install it with `lignum decide`, which first looks for unsettled blocks" : undefined
+  if (namesWindDown) return "it winds the rollup down. Install it with `lignum decide`, which first looks for unsettled blocks"
+  if (isDisabled) return `it ${lacksVerifier}. Withdraw it, and remove --install`
+  const confirmed = switchOn.map((consent) => consent.toLowerCase())
+  const open = revivals.filter(({ system }) => !confirmed.includes(consentTo(system, install!).toLowerCase()))
+  if (open.length === 0) return undefined
+  return `it ${explainRevivals(open)}. ${revivalCure(open)} ` +
+    `If the keys are sound, restart \`lignum post\` with ${switchOnFlags(open, install!)}`
 }
 
 const headStartSeconds = 60n
 
 const retryAfter = Duration.toMillis("1 minute")
 
-type Sending<E = never> = Effect.fn.Return<boolean, E, PostingGetters | TxManager>
+type Sending<E = never> = Effect.fn.Return<boolean, E, PostingGetters | RollupView | TxManager>
 type Telling = Effect.fn.Return<void, never, PostingGetters>
 
 export class DueCalls {
@@ -63,8 +75,8 @@ export class DueCalls {
   readonly #registry: Address
   /** When each call that is still due was last sent, or has last failed. */
   readonly #triedAt = new Map<Due, number>()
-  /** Whether L1 named the successor when the log last spoke of it. */
-  #wasNamed: boolean | undefined
+  /** What L1 had decided when the log last spoke of the successor. */
+  #told: string | undefined
 
   constructor(options: DueOptions, registry: Address) {
     this.#options = options
@@ -82,18 +94,20 @@ export class DueCalls {
     for (const due of dues) {
       const now = yield* uptime
       if (now < (this.#triedAt.get(due) ?? -Infinity) + retryAfter) continue
-      const isSent = yield* Effect.catch(this.#offer(due, state), ({ message: failure }) => {
+      const isSent = yield* Effect.catch(this.#offer(due, state), ({ _tag, message: failure }) => {
         this.#triedAt.set(due, now)
-        return Effect.as(observeIfWatched(steps[due], { _tag: "StepFailing", step: steps[due], failure }), false)
+        // A refusal does not pass by itself, so its alarm does not wait.
+        const observation = _tag === "NotInstalled" ? { after: 0 } : {}
+        return Effect.as(observeIfWatched(steps[due], { _tag: "StepFailing", step: steps[due], failure }, observation), false)
       })
       if (isSent) return true
     }
     return false
   })
 
-  /** Waits until other calls are due than in a state, or the successor's naming has changed. */
+  /** Waits until other calls are due than in a state, or a decision concerns the successor. */
   untilOutdated({ seen }: PosterState): Effect.Effect<void, never, RollupView> {
-    const versionOf = (rollup: Rollup): string => [...this.#dueIn(rollup), this.#isNamed(rollup)].join()
+    const versionOf = (rollup: Rollup): string => [...this.#dueIn(rollup), this.#decidedIn(rollup)].join()
     return Effect.asVoid(viewWhere((now) => versionOf(now) !== versionOf(seen)))
   }
 
@@ -104,6 +118,10 @@ export class DueCalls {
 
   #isNamed({ successor }: Rollup): boolean {
     return successor !== null && successor.contract === this.#options.install
+  }
+
+  #decidedIn(seen: Rollup): string {
+    return this.#isNamed(seen) ? `named, with ${seen.switchedOff.length} off` : "not named"
   }
 
   /** The revert goes first, because an installation would cancel it. */
@@ -119,27 +137,32 @@ export class DueCalls {
   readonly #offer = Effect.fnUntraced(function*(this: DueCalls, due: Due, { nonce, seen }: PosterState): Sending<L1StepFailed | NotInstalled> {
     const office = yield* (yield* PostingGetters).officeAt(seen.block.number)
     if (due === "revert" && !office.isRevertEarly) return false
-    const reason = due === "install" ? whyNotInstalled(office, seen) : undefined
+    const reason = due === "install" ? whyNotInstalled(office, seen, this.#options) : undefined
     if (reason !== undefined) return yield* new NotInstalled({ message: reason })
     const transaction = due === "install" ? installCall(this.#registry) : revertCall(office.stateUpdate, seen)
     if (transaction === undefined) return false
     const step = due === "install" ? `installing ${this.#options.install}` : `reverting the checkpoints after ${seen.tip.number}`
     this.#triedAt.set(due, yield* uptime)
-    yield* (yield* TxManager).offer(nonce, [{ step, transaction }])
+    const txManager = yield* TxManager
+    // Dear gas can keep the call pending for hours. After a switch-off meanwhile, the next round decides anew.
+    const switchOff = viewWhere((now) => due === "install" && this.#isNamed(now) && this.#decidedIn(now) !== this.#decidedIn(seen))
+    const offering = Effect.as(txManager.offer(nonce, [{ step, transaction }]), false)
+    if (yield* Effect.raceFirst(offering, Effect.as(switchOff, true))) yield* txManager.cancel("cancelling the installation")
     return true
   })
 
   readonly #tellPlan = Effect.fnUntraced(function*(this: DueCalls, seen: Rollup): Telling {
     const { install } = this.#options
-    const wasNamed = this.#wasNamed
-    this.#wasNamed = this.#isNamed(seen)
-    if (install === undefined || wasNamed === this.#wasNamed) return
-    if (this.#wasNamed) return yield* Effect.logInfo(`will install the successor ${install} at ${timeOf(Number(seen.successor?.dueAt))}`)
+    if (install === undefined || this.#told === this.#decidedIn(seen)) return
     const office = yield* Effect.option((yield* PostingGetters).officeAt(seen.block.number))
-    if (Option.isNone(office)) {
-      // The next round asks again.
-      this.#wasNamed = wasNamed
-      return
+    // The next round asks again.
+    if (Option.isNone(office)) return
+    this.#told = this.#decidedIn(seen)
+    if (this.#isNamed(seen)) {
+      const reason = whyNotInstalled(office.value, seen, this.#options)
+      return yield* reason === undefined
+        ? Effect.logInfo(`will install the successor ${install} at ${timeOf(Number(seen.successor?.dueAt))}`)
+        : Effect.logWarning(`will not install the successor ${install}: ${reason}`)
     }
     yield* office.value.stateUpdate === install
       ? Effect.logInfo(`the successor ${install} is installed. You can remove --install`)

@@ -6,7 +6,7 @@ import { Array, Duration, Effect, Latch, Layer, Result, type Schema, Stream, Sub
 import { HttpClient } from "effect/http"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { certificateDomainOf } from "../../chains/l1/contracts/Deployment.ts"
-import { RollupView } from "../../chains/l1/RollupView.ts"
+import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { CertifiedCheckpoint, Checkpoint } from "../../domain/Checkpoint.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
@@ -50,6 +50,22 @@ interface Member {
 
 /** The rest of a URL may contain a key. */
 const nameOf = ({ index, url }: Member): string => `${index + 1}${url === undefined ? "" : ` (${new URL(url).host})`}`
+
+/** A checkpoint that the poster has seen pass shows which of the two is behind. */
+const explainOtherHead = (head: CheckpointId, rollup: Rollup): string => {
+  const newest = headOf(rollup)
+  const known = [rollup.behind, ...rollup.beyond.map(({ checkpoint }) => checkpoint)]
+  return head !== newest.id && known.some(({ id, parent }) => head === id || head === parent)
+    ? `it sees another newest checkpoint on L1, from before that of batch ${newest.number}, so its L1 provider is behind`
+    : "it sees another newest checkpoint on L1, so its L1 provider or the poster's is behind"
+}
+
+const explainLacking = ({ number }: Checkpoint, { newest = number, unfinal }: Offer): string => {
+  const lack = `it does not offer the checkpoint of batch ${number}`
+  if (newest >= number) return lack
+  const node = unfinal === undefined ? "may be behind" : `has block ${unfinal.head}, but no final one after ${unfinal.final}`
+  return `${lack}. Its newest batch is ${newest}, and its node of the chain ${node}`
+}
 
 const ask = <A, I>(
   url: string,
@@ -254,8 +270,7 @@ class Gatherer {
     const isOutdated = mismatch?.lacks && (checkpoints.length < offered.length || newest >= mismatch.batch)
     const obstacle = isOutdated ? `it ${mismatch.text}` : trouble
     const ownFault = obstacle === undefined ? undefined : wrong(excerpt(obstacle))
-    if (head !== gathering.head)
-      return ownFault ?? late("it sees another newest checkpoint on L1, so its L1 provider or the poster's is behind")
+    if (head !== gathering.head) return ownFault ?? late(explainOtherHead(head, yield* this.#parts.view.present))
     if (gathering.hear(index, checkpoints)) yield* this.#wake.release
     yield* this.#announce
     const dissent = gathering.dissent(index)
@@ -267,7 +282,7 @@ class Gatherer {
     const due = Array.takeWhile(unsigned, (checkpoint) => gathering.isOffered(index, checkpoint))
     const lacking = unsigned[due.length]
     if (due.length > 0) yield* this.#collect(member, due, gathering)
-    return fault ?? (lacking && late(`it does not offer the checkpoint of batch ${lacking.number}`))
+    return fault ?? (lacking && late(explainLacking(lacking, offer)))
   })
 
   /** Fails unless the validator gives a valid signature of each checkpoint. */

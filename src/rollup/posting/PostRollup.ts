@@ -33,7 +33,7 @@ import { termsReader } from "../terms/TermsFile.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
 
-export interface PostOptions extends Pick<DueOptions, "install"> {
+export interface PostOptions extends Pick<DueOptions, "install" | "switchOn"> {
   /** Whether another account pays. A rollup with a source knows that by itself. */
   readonly registersOnly?: boolean
   /** Further names under which the page and the metrics answer. */
@@ -42,7 +42,7 @@ export interface PostOptions extends Pick<DueOptions, "install"> {
   readonly data?: string | undefined
 }
 
-type Posted = DeployedRollup & Required<Omit<PostOptions, "data" | "install">> & DueOptions & { readonly running: RunningJoin }
+type Posted = DeployedRollup & Required<Omit<PostOptions, "data" | "install" | "switchOn">> & DueOptions & { readonly running: RunningJoin }
 
 /** Only a warning, because a `post` without a daily budget can work without its files. */
 const prepareDataFolder = Effect.fnUntraced(
@@ -105,7 +105,7 @@ export const postRollup = Effect.fn("postRollup")(function*(path: string, listen
   const following = RunningJoin.follow(deployed.at("join.json"), deployed.join, { unused: ["bootstrap"] })
   const running = yield* Effect.provideContext(following, alarms)
   const registersOnly = options.registersOnly === true || deployed.registersOnly
-  const rollup = { ...deployed, hostNames, running, registersOnly, install: options.install }
+  const rollup = { ...deployed, hostNames, running, registersOnly, install: options.install, switchOn: options.switchOn }
   const { ledger, source } = rollup.join
   const hasSource = source !== undefined
   const ledgerUrl = hasSource && ledger !== undefined ? ledger.url : yield* ledgerUrlOf(rollup, path)

@@ -18,6 +18,7 @@ import {
   vaultGetters
 } from "../../chains/l1/contracts/Getters.ts"
 import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
+import { noObjections, type Objections, readObjections, systemsOf } from "../../chains/l1/contracts/Objections.ts"
 import { isWindDown, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { L1Client } from "../../chains/l1/L1Client.ts"
 import { hasFund, type MarketRules } from "../../domain/contracts/MarketRules.ts"
@@ -78,6 +79,8 @@ export interface Office {
   /** Whether a revert is announced that only the governor can have announced (CP-7). */
   readonly isRevertEarly: boolean
   readonly namesWindDown: boolean
+  /** To the named successor. Default: none. */
+  readonly objections?: Objections
   /** In seconds. */
   readonly successionDelay: number
 }
@@ -86,8 +89,10 @@ const readOffice = async (client: PublicClient, deployment: Deployment, block: n
   const wanted = Struct.pick(registryGetters(deployment), ["stateUpdate", "successor", "successionDelay"])
   const { stateUpdate, successionDelay, successor } = await readAt(client, block, wanted)
   const times = Struct.pick(stateUpdateGetters(stateUpdate), ["idleSince", "revertDueAt", "turnLength", "proofDeadline"])
+  const succession = successor && { registry: deployment.registry, active: stateUpdate, successor: successor.contract, block }
   return {
     stateUpdate,
+    objections: succession === null ? noObjections : await readObjections(client, succession, systemsOf(deployment)),
     successionDelay,
     isRevertEarly: isRevertEarly(await readAt(client, block, times)),
     namesWindDown: successor !== null && await isWindDown(client, successor.contract)

@@ -64,13 +64,12 @@ export class ProgressTracker {
     const alarms = yield* Alarms
     let last: CheckpointId | undefined
     while (true) {
-      const { head, interval: planned = interval, isIdle, needsBlock, text: waitsFor } = yield* this.progress
+      const { awaitsFinality, head, interval: planned = interval, isIdle, needsBlock, text: waitsFor } = yield* this.progress
       const idleAfter = Math.max(Duration.toMillis("15 minutes"), 5 * planned)
-      if (head !== last) yield* alarms.observe(source, undefined)
+      if (head !== last || awaitsFinality) yield* alarms.observe(source, undefined)
       last = head
-      yield* isIdle
-        ? alarms.observe(source, { _tag: "ChainIdle", waitsFor }, { after: idleAfter, isSample: true })
-        : alarms.observe(source, { _tag: "PostingStalled", waitsFor, needsBlock }, { isSample: true })
+      if (!isIdle) yield* alarms.observe(source, { _tag: "PostingStalled", waitsFor, needsBlock }, { isSample: true })
+      else if (!awaitsFinality) yield* alarms.observe(source, { _tag: "ChainIdle", waitsFor }, { after: idleAfter, isSample: true })
       yield* Effect.sleep("5 seconds")
     }
   })

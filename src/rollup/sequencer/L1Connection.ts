@@ -19,7 +19,9 @@ import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import { postCheckpoints } from "../posting/PostCheckpoints.ts"
 import { followReverts, type RevertFollowerOptions } from "./RevertFollower.ts"
 
-export interface L1ConnectionOptions extends Omit<PaidContracts, "confirmations">, Pick<DueOptions, "install">, FundOptions, RevertFollowerOptions {
+export interface L1ConnectionOptions
+  extends Omit<PaidContracts, "confirmations">, Pick<DueOptions, "install" | "switchOn">, FundOptions, RevertFollowerOptions
+{
   /** The signals for the ledger's headers. */
   readonly signals: PriceSignalReader
 }

@@ -55,8 +55,9 @@ const converse = Effect.fnUntraced(function*(
     )
 })
 
-/** Any value but `true` means that the program has no parts, because an older program may use the name for its own ends. */
-const Final = Schema.Struct({ height: Height, parts: Schema.optionalKey(Schema.Unknown) })
+/** An older program may use these names for its own ends. So `parts` counts only if it is `true`, and `head` if it is a height. */
+const Final = Schema.Struct({ height: Height, parts: Schema.optionalKey(Schema.Unknown), head: Schema.optionalKey(Schema.Unknown) })
+const isHeight = Schema.is(Height)
 const Found = Schema.Struct({ part: Schema.NullOr(HexBytes) })
 const Written = Schema.Struct({ file: Schema.Boolean })
 
@@ -79,13 +80,17 @@ export const commandSource = Effect.fnUntraced(function*(
   // A third, because strangers ask for parts.
   const askForPart = yield* converse(command, limits, Duration.seconds(30))
   let hasParts: boolean | undefined
-  const finalHeight = Effect.map(ask(Final, { request: "final" }), ({ height, parts }) => {
+  let newest: number | undefined
+  const finalHeight = Effect.map(ask(Final, { request: "final" }), ({ head, height, parts }) => {
     hasParts = parts === true
+    newest = isHeight(head) ? Math.max(head, height) : height
     return height
   })
   const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
   return {
     finalHeight,
+    // Each caller has just asked for the final height, and one answer states both.
+    head: Effect.map(Effect.suspend(() => newest === undefined ? finalHeight : Effect.void), () => ({ height: newest! })),
     part: Effect.fnUntraced(function*(hash) {
       if (hasParts === undefined) yield* finalHeight
       // A program may take an unknown request for another one, or end on it.

@@ -29,11 +29,17 @@ export const restarted = (first: number): SourceFault => {
 /** Whether the node will never give the block. */
 export const isGone = ({ code }: SourceFault): boolean => code === "SourcePruned" || code === "SourceRestarted"
 
+export interface Head {
+  readonly height: number
+  /** Only a source that states this also gives the blocks that are not final. A command does not. */
+  readonly timestamp?: bigint
+}
+
 export interface Source {
   /** The height of the newest final block. */
   readonly finalHeight: Effect.Effect<number, SourceFault>
   /** The newest block, on a chain where that may not be final yet. */
-  readonly head?: Effect.Effect<Pick<SourceBlock, "height" | "timestamp">, SourceFault>
+  readonly head?: Effect.Effect<Head, SourceFault>
   /** A block that is not above the final height. */
   readonly block: (height: number) => Effect.Effect<SourceBlock, SourceFault>
   /** The same without its gas, where that saves the node work. */

@@ -23,6 +23,7 @@ import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { BlockReader } from "./BlockReader.ts"
 import type { CutReader } from "./CutReader.ts"
 import type { FinalSignal } from "./FinalSignal.ts"
+import type { FinalTimes } from "./FinalTimes.ts"
 import type { L1Follower } from "./L1Follower.ts"
 import { LedgerReader, type ReaderParts } from "./LedgerReader.ts"
 import { compareBlock, compareWithNode, firstDropped } from "./NodeCheck.ts"
@@ -40,6 +41,7 @@ export interface MakerParts extends ReaderParts {
   readonly source: Source
   readonly store: BatchStore
   readonly signal: FinalSignal
+  readonly times?: Pick<FinalTimes, "heights">
   readonly cuts: CutReader
   readonly follower: L1Follower
   readonly restart: Restart | undefined
@@ -49,7 +51,7 @@ export interface MakerParts extends ReaderParts {
   readonly copyFromPeers: (rollup: Rollup) => Effect.Effect<void, StoreFault>
 }
 
-export const makingBatches = "make the next batch"
+const makingBatches = "make the next batch"
 
 const verifiersOn = "no verifier is switched off, so L1 can revert the restart's checkpoints, or settle dropped " +
   "batches before them. Follow \"Restart the ledger\" in docs/rollup/recovery.md from its first step"
@@ -292,7 +294,10 @@ export class BatchMaker {
   readonly #wait = Effect.fnUntraced(function*(this: BatchMaker, { head, standing }: Making.Facts): Doing {
     yield* isOver("SourceDown")
     if (Making.isAtNewest(this.#state, standing)) yield* this.#endAlarms(head)
-    yield* see({ _tag: "SourceIdle", height: this.#state.node.finalHeight })
+    const height = this.#state.node.finalHeight
+    const { growsSince = null, head: newest = height } = this.#parts.times?.heights ?? {}
+    // A chain whose head grows is not idle. `FinalityStalled` is for that.
+    yield* growsSince === null ? see({ _tag: "SourceIdle", height, ...newest > height && { head: newest } }) : isOver("SourceIdle")
     yield* Effect.sleep(Math.min(Math.max(Duration.toMillis(this.#parts.rules.blockTime) / 2, 250), 1_000))
   })
 
@@ -355,7 +360,7 @@ export class BatchMaker {
     if (Making.contradictsTip(yield* this.#facts()) && (yield* store.restore(rollup.tip.hash))) this.#goOnFromNewest()
 
     if (fault._tag !== "SourceFault") {
-      yield* see({ _tag: "StepFailing", step: makingBatches, failure: describeError(fault) })
+      yield* see({ _tag: "StepFailing", step: makingBatches, failure: describeError(fault), stops: true })
     } else if (fault.code === "SourceForked") yield* this.#findFork(rollup, fault.reason)
     else yield* this.#report(fault)
 

@@ -6,7 +6,7 @@
  * batch's time, and waits until L1 has finalised that moment. The parent's multiplier and the raises
  * since then determine the value, so a validator needs neither an archive node nor old logs.
  */
-import { Duration, Effect } from "effect"
+import { Clock, Duration, Effect } from "effect"
 import type { PublicClient } from "viem"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { feeSignalAbi } from "../../chains/l1/contracts/abi.ts"
@@ -15,7 +15,9 @@ import { L1Unavailable } from "../../chains/l1/L1.ts"
 import { ask } from "../../chains/l1/viem/Clients.ts"
 import { latestBlock } from "../../chains/l1/viem/Reading.ts"
 import { type Header, signalOne } from "../../domain/Block.ts"
+import { clockTolerance } from "../../domain/ClockError.ts"
 import { decayedMultiplier, epochOf, multiplierIn, quietSignal, type SignalRule } from "../../domain/fees/FeeSignal.ts"
+import { spanText } from "../../domain/SpanText.ts"
 
 type Read<A> = Effect.Effect<A, L1Unavailable>
 
@@ -73,6 +75,17 @@ interface History {
 
 const unknown = (reason: string): L1Unavailable => new L1Unavailable({ operation: "reading the final multiplier", reason })
 
+/** This machine's clock is the third opinion on whether L1 is late or the chain is early. */
+const whyTooOld = (l1Final: bigint, chain: bigint, now: number): string => {
+  const lead = 1_000 * Number(chain) - now
+  if (lead > clockTolerance) {
+    return `The chain's block is dated ${spanText(lead)} ahead of this machine's clock. If that clock is right, the team must ` +
+      "set the clock of the chain's sequencer. The batch is made when L1 has reached its time"
+  }
+  const age = Math.max(now - 1_000 * Number(l1Final), 0)
+  return `By this machine's clock, it is ${spanText(age)} old. Unless L1 itself is slow to finalize, name another provider in --l1`
+}
+
 export class FinalSignal {
   readonly #l1: SignalPort
   readonly #rule: SignalRule
@@ -88,7 +101,7 @@ export class FinalSignal {
   /** The multiplier of the batch after `parent`. Asks L1 at most once for an epoch, and fails until that is final. */
   multiplier(parent: Pick<Header, "signalMultiplier" | "timestamp">, timestamp: bigint): Read<bigint> {
     const base = { epoch: epochOf(this.#rule, parent.timestamp - this.#delay), multiplier: parent.signalMultiplier }
-    return this.#multiplierIn(epochOf(this.#rule, timestamp - this.#delay), base)
+    return this.#multiplierIn(timestamp, base)
   }
 
   /** The same without a parent. It reads the raises of so many epochs that all earlier ones have decayed. */
@@ -97,16 +110,17 @@ export class FinalSignal {
     const epoch = epochOf(this.#rule, timestamp - this.#delay)
     let since = epoch - 1n
     for (let left = BigInt(signalMax); left > signalOne; left = decayedMultiplier(left, 1n, signalDecay)) since--
-    return this.#multiplierIn(epoch, { epoch: since, multiplier: signalOne })
+    return this.#multiplierIn(timestamp, { epoch: since, multiplier: signalOne })
   }
 
   readonly #multiplierIn = Effect.fnUntraced(function*(
     this: FinalSignal,
-    epoch: bigint,
+    timestamp: bigint,
     base: Signal
   ): Effect.fn.Return<bigint, L1Unavailable> {
+    const epoch = epochOf(this.#rule, timestamp - this.#delay)
     if (epoch <= base.epoch) return base.multiplier
-    const { raises } = this.#history = yield* this.#readUpTo(base, epoch)
+    const { raises } = this.#history = yield* this.#readUpTo(base, epoch, timestamp)
     return this.#after(base, raises.filter((raise) => raise.epoch < epoch), epoch)
   })
 
@@ -127,14 +141,16 @@ export class FinalSignal {
   readonly #readUpTo = Effect.fnUntraced(function*(
     this: FinalSignal,
     base: Signal,
-    epoch: bigint
+    epoch: bigint,
+    timestamp: bigint
   ): Effect.fn.Return<History, L1Unavailable> {
     const known = this.#history !== undefined && this.#history.since <= base.epoch ? this.#history : undefined
     if (known !== undefined && this.#epochOf(known.final) >= epoch) return known
     const final = yield* this.#l1.block("finalized")
     if (this.#epochOf(final) < epoch) {
       const seconds = epoch * BigInt(this.#rule.signalEpoch) - final.timestamp
-      return yield* unknown(`L1's final block is ${seconds} s too old. L1 is slow to finalise, or the chain's clock is ahead`)
+      const cause = whyTooOld(final.timestamp, timestamp, yield* Clock.currentTimeMillis)
+      return yield* unknown(`L1's final block is ${seconds} s too old. ${cause}`)
     }
     const from = known === undefined ? yield* this.#blockBefore(base.epoch, final) : known.final.number + 1
     const raises = [...known?.raises ?? [], ...yield* this.#l1.raises(from, final.number)]

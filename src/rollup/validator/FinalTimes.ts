@@ -7,12 +7,15 @@
  *
  * Example: the notes say that block 100 was still the last final one at 9:00, and that block 110 was final at 9:10.
  * Block 104 then counts as final since 9:04.
+ *
+ * It also notes since when the head has grown while the final block stood. The gap between the two does not show that:
+ * a quiet chain whose finality is a depth always has one.
  */
 import { Clock, Effect, Number as Num } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
 import { day } from "../../domain/SpanText.ts"
-import type { Source, SourceFault } from "../sources/Source.ts"
+import type { Head, Source, SourceFault } from "../sources/Source.ts"
 
 type Block = Pick<SourceBlock, "hash" | "height" | "timestamp">
 type Step<A> = Effect.fn.Return<A, SourceFault | SqlError.SqlError>
@@ -26,14 +29,22 @@ interface Note {
   readonly last: number
 }
 
+/** From the node's last answer. */
+export interface NodeHeights {
+  readonly head: number
+  readonly final: number
+  readonly at: number
+  /** When the head first grew since the final block last moved. Null if it has not. */
+  readonly growsSince: number | null
+}
+
 /** After a longer time without a look, a block may have been final for long before it is first seen. */
 const longestGap = 60_000
 
 const madeAt = ({ timestamp }: Pick<Block, "timestamp">): number => 1_000 * Number(timestamp)
 
 export class FinalTimes {
-  /** From the node's last answer. */
-  heights: { readonly head: number; readonly final: number } | undefined
+  heights: NodeHeights | undefined
   readonly #sql: SqlClient.SqlClient
   readonly #source: Source
 
@@ -45,7 +56,9 @@ export class FinalTimes {
   static open(sql: SqlClient.SqlClient, source: Source): Effect.Effect<FinalTimes, SqlError.SqlError> {
     const create = sql`CREATE TABLE IF NOT EXISTS final_time
       (height INTEGER PRIMARY KEY, hash TEXT NOT NULL, made REAL NOT NULL, first REAL NOT NULL, last REAL NOT NULL)`
-    return Effect.as(create, new FinalTimes(sql, source))
+    const createHeights = sql`CREATE TABLE IF NOT EXISTS node_heights
+      (id INTEGER PRIMARY KEY, head INTEGER NOT NULL, final INTEGER NOT NULL, at REAL NOT NULL, growsSince REAL)`
+    return Effect.as(Effect.andThen(create, createHeights), new FinalTimes(sql, source))
   }
 
   /** When a block became final. Undefined unless the node has ever had it. */
@@ -71,8 +84,9 @@ export class FinalTimes {
   readonly look = Effect.fnUntraced(function*(this: FinalTimes, unsettled: number | undefined): Step<void> {
     const sql = this.#sql
     const final = yield* Effect.flatMap(this.#source.finalHeight, (height) => this.#block(height))
-    const head = inSeconds(yield* this.#source.head ?? Effect.succeed(final))
-    this.heights = { head: Math.max(head.height, final.height), final: final.height }
+    const stated = yield* this.#source.head ?? Effect.succeed(final)
+    const head = inSeconds({ timestamp: final.timestamp, ...stated })
+    yield* this.#noteHeights(stated, final.height)
     if (unsettled === undefined) return
 
     const newest = yield* this.#newestOnChain(final)
@@ -93,6 +107,26 @@ export class FinalTimes {
     // A reorganisation of L1 can make settled blocks wait again, so their notes stay for a day.
     yield* sql`DELETE FROM final_time WHERE height <
       (SELECT max(height) FROM final_time WHERE height < ${unsettled} AND last < ${now - day})`
+  })
+
+  readonly #noteHeights = Effect.fnUntraced(function*(this: FinalTimes, head: Head, final: number): Step<void> {
+    const sql = this.#sql
+    const before = this.heights ?? (yield* sql<NodeHeights>`SELECT head, final, at, growsSince FROM node_heights`)[0]
+    const at = yield* Clock.currentTimeMillis
+    const stands = before !== undefined && final === before.final && head.height > final
+    const growsSince = stands ? before.growsSince ?? (yield* this.#grownAt(before, head, at)) : null
+    this.heights = { head: Math.max(head.height, final), final, at, growsSince }
+    yield* sql`INSERT OR REPLACE INTO node_heights ${sql.insert({ id: 0, ...this.heights })}`
+  })
+
+  /** When the first block after the last look came. Without its timestamp, the new blocks count as evenly spread. */
+  readonly #grownAt = Effect.fnUntraced(function*(this: FinalTimes, before: NodeHeights, head: Head, now: number): Step<number | null> {
+    if (head.height <= before.head) return null
+    if (now - before.at <= longestGap) return now
+    const evenly = before.at + (now - before.at) / (head.height - before.head)
+    if (head.timestamp === undefined) return evenly
+    const made = yield* Effect.orElseSucceed(Effect.map(this.#block(before.head + 1), madeAt), () => evenly)
+    return Num.clamp(made, { minimum: before.at, maximum: now })
   })
 
   #block(height: number): Effect.Effect<Block, SourceFault> {

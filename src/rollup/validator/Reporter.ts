@@ -3,10 +3,11 @@
  */
 import { Clock, Effect, Option, Schedule, Stream } from "effect"
 import { urlsOf } from "../../chains/l1/Providers.ts"
+import type { Alarm } from "../../domain/Alarm.ts"
 import { watchingConditions } from "../../domain/conditions/Watching.ts"
 import type { ReportQuestion, ValidatorReport } from "../../domain/source/ValidatorReport.ts"
 import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
-import { activeAlarm, gravestFirst } from "../../platform/monitor/Health.ts"
+import { isBlocking } from "../../platform/monitor/Health.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import type { FinalTimes } from "./FinalTimes.ts"
@@ -20,6 +21,12 @@ export interface ReporterParts {
 }
 
 const mostAlarms = 16
+
+/** Whether an alarm keeps this validator from signing further batches. Those of the whole rollup do not. */
+export const stopsSigning = ({ cause, severity }: Alarm): boolean => {
+  if (cause._tag === "WitnessMissing" || cause._tag in watchingConditions) return false
+  return cause._tag === "RevertNotFinal" || severity !== "warning"
+}
 
 export class Reporter {
   readonly #parts: ReporterParts
@@ -48,6 +55,7 @@ export class Reporter {
       const lastFinalAt = times.heights && (yield* times.finalAt(times.heights.final))
       const now = yield* Clock.currentTimeMillis
       const [underCheckpoint] = yield* store.at(checkpointed)
+      const growsSince = times.heights?.growsSince ?? null
       return {
         heights: {
           head: times.heights?.head ?? null,
@@ -58,6 +66,7 @@ export class Reporter {
         newestBatch: newest.header.number,
         oldest: height === undefined || finalAt === undefined ? null : { height, waited: Math.max(now - finalAt, 0) },
         quietFor: lastFinalAt === undefined ? 0 : Math.max(now - lastFinalAt, 0),
+        ...growsSince !== null && { unfinalFor: Math.max(now - growsSince, 0) },
         isBlind: height === undefined || times.heights === undefined,
         alarms: yield* this.#ownAlarms()
       }
@@ -84,10 +93,13 @@ export class Reporter {
   #ownAlarms(): Effect.Effect<ValidatorReport["alarms"]> {
     const { alarms, providers } = this.#parts
     return Effect.map(Stream.runHead(alarms.changes), (on) => {
-      const own = Option.getOrElse(on, () => []).map(activeAlarm).filter(({ code }) => !(code in watchingConditions))
-      return gravestFirst(own).slice(0, mostAlarms).map(({ code, message }) => {
-        return { code, message: withoutSecrets(message, urlsOf(providers)) }
-      })
+      const own = Option.getOrElse(on, () => []).filter(({ cause }) => !(cause._tag in watchingConditions))
+      const gravestFirst = own.toSorted((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)))
+      return gravestFirst.slice(0, mostAlarms).map((alarm) => ({
+        code: alarm.cause._tag,
+        message: withoutSecrets(alarm.message, urlsOf(providers)),
+        stopsSigning: stopsSigning(alarm)
+      }))
     })
   }
 }

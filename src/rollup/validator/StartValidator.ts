@@ -108,7 +108,7 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
   const { join } = parts
   const speaker = Layer.succeed(CurrentSpeaker, { program: "validator", hasSource: true })
   const alarms = yield* Layer.build(Layer.provide(Alarms.layer, speaker))
-  const running = yield* Effect.provideContext(RunningJoin.follow(options.join, join, { unused: ["bootstrap"] }), alarms)
+  const running = yield* Effect.provideContext(RunningJoin.follow(options.join, join, { unused: ["bootstrap", "payer"] }), alarms)
   const validator = Effect.map(l1Reader, (client) => {
     return Validator.layer({ ...parts, running, signal: signalPort(client, join), providers: options.l1 })
   })

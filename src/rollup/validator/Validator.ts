@@ -7,7 +7,7 @@
  * Invariants: it signs only what its node has at that moment (`BatchMaker.ts`), and one batch for each
  * number between two finalized reverts (`SlashingProtection.ts`).
  */
-import { Context, Duration, Effect, Layer, Option, type Scope, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Option, type Scope, Stream, Struct } from "effect"
 import { HttpClient, type HttpRouter } from "effect/http"
 import { SqlClient } from "effect/sql"
 import type { JoinFile } from "../../chains/JoinFile.ts"
@@ -17,8 +17,6 @@ import { EventListener, RollupView } from "../../chains/l1/RollupView.ts"
 import type { HeightOf } from "../../chains/ledger/Heights.ts"
 import { type Ledger, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { RunningJoin } from "../../chains/RunningJoin.ts"
-import type { Alarm } from "../../domain/Alarm.ts"
-import { watchingConditions } from "../../domain/conditions/Watching.ts"
 import type { ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
 import type { Offer, Signed } from "../../domain/source/Offer.ts"
@@ -35,7 +33,7 @@ import type { TermsReader } from "../terms/TermsFile.ts"
 import { agreedTerms, askTerms } from "../terms/ValidatorTerms.ts"
 import type { ValidatorState } from "../watch/Status.ts"
 import { batchLedger } from "./BatchLedger.ts"
-import { BatchMaker, makingBatches } from "./BatchMaker.ts"
+import { BatchMaker } from "./BatchMaker.ts"
 import { BatchStore, type StoreFault } from "./BatchStore.ts"
 import { checkpointServers } from "./CheckpointServers.ts"
 import { CutReader } from "./CutReader.ts"
@@ -45,7 +43,7 @@ import { L1Follower } from "./L1Follower.ts"
 import { OldCheckpoints } from "./OldCheckpoints.ts"
 import { PauseWatch } from "./PauseWatch.ts"
 import { copyFromPeers } from "./PeerCopy.ts"
-import { Reporter } from "./Reporter.ts"
+import { Reporter, stopsSigning } from "./Reporter.ts"
 import { type Refusal, Signer } from "./Signer.ts"
 import { nameOf } from "./SigningRecord.ts"
 import { SlashingProtection } from "./SlashingProtection.ts"
@@ -108,12 +106,6 @@ export class Validator extends Context.Service<Validator, {
 
 const withoutKey = Effect.fail({ message: "it runs without --key-file, and signs nothing" })
 
-/** Whether an alarm keeps this validator from signing further batches. Those of the whole rollup do not. */
-const isTrouble = ({ cause, severity }: Alarm): boolean => {
-  if (cause._tag === "StepFailing") return cause.step === makingBatches
-  return cause._tag === "RevertNotFinal" || (severity !== "warning" && !(cause._tag in watchingConditions))
-}
-
 const make = Effect.fnUntraced(function*(
   { batches, join, providers = "", readTerms, restartAt: restart, running, signal, signing, source, witnesses: folder }: ValidatorParts,
   heard: Set<L1Event>
@@ -147,7 +139,9 @@ const make = Effect.fnUntraced(function*(
   const finalSignal = new FinalSignal(signal, join.rollup.parameters, signalDelay)
   const cuts = new CutReader({ rules: pace, source, store, signal: finalSignal })
   const history = closeOnPause ? new OldCheckpoints({ l1, store, genesis: join.genesis }) : undefined
+  const times = yield* FinalTimes.open(batches, source)
   const maker: BatchMaker = new BatchMaker({
+    times,
     rules: pace,
     terms,
     source,
@@ -179,9 +173,9 @@ const make = Effect.fnUntraced(function*(
     return Math.min(Duration.toMillis(blockTime) * checkpointInterval, 1_000 * parameters.targetLag)
   }
   const witnesses = source.witness && folder &&
-    new WitnessStore({ source, store, maker, folder, present, usualWait, maxBlocks: pace.maxBlocks })
+    new WitnessStore({ source, store, maker, folder, present, usualWait, maxBlocks: pace.maxBlocks, isAlone: () => !isMirror && peers().length === 0 })
   const tip = Effect.map(present, (rollup) => rollup.tip.number)
-  const reporter = new Reporter({ store, alarms, providers, times: yield* FinalTimes.open(batches, source) })
+  const reporter = new Reporter({ store, alarms, providers, times })
   yield* superviseLoops({
     "node-follower": reporter.followNode(tip),
     "checkpoint-follower": follower.followCheckpoints(),
@@ -195,14 +189,16 @@ const make = Effect.fnUntraced(function*(
 
   const ledger = batchLedger({ genesis: genesis.header, kind, store, maker, witnesses })
   const offer = Effect.gen(function*() {
-    const trouble = Option.getOrUndefined(yield* Stream.runHead(alarms.changes))?.findLast(isTrouble)?.message
+    const trouble = Option.getOrUndefined(yield* Stream.runHead(alarms.changes))?.findLast(stopsSigning)?.message
     // Read first, so that old checkpoints never come with new terms.
     const stated = store.changes.length > 0 && { terms: store.changes }
     const own = yield* signer?.offer() ?? withoutKey
     // Read last, so that the checkpoints of a restart never come without it.
     const { restarted } = store.standing
     const inherited = restarted && { inheritedFees: restarted.totals.fees - restarted.header.proverFees }
-    return { ...own, ...stated, ...inherited, ...trouble !== undefined && { trouble } }
+    const { heights } = times
+    const unfinal = heights !== undefined && heights.growsSince !== null && { unfinal: Struct.pick(heights, ["final", "head"]) }
+    return { ...own, ...stated, ...inherited, ...unfinal, ...trouble !== undefined && { trouble } }
   })
   const sign = (parent: string, number: number) => signer?.sign(parent, number) ?? withoutKey
   const { report } = reporter

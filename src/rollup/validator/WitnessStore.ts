@@ -41,6 +41,8 @@ export interface WitnessParts {
   readonly present: Effect.Effect<Rollup, StoreFault>
   /** The most batches in an update. */
   readonly maxBlocks: number
+  /** Whether the rollup has no other validator from which provers could get a witness. */
+  readonly isAlone?: () => boolean
   /** The milliseconds that a checkpoint may wait for its proofs while all is well. */
   readonly usualWait: (tip: number) => number
 }
@@ -174,7 +176,8 @@ export class WitnessStore {
     this.#failed.delete(number)
     this.#failed.set(number, yield* uptime)
     const reason = `batch ${number}: ${failure._tag === "LedgerUnavailable" ? failure.reason : failure.message}`
-    yield* observeIfWatched("witnesses", { _tag: "WitnessMissing", reason }, { isSample: true })
+    const stops = this.#failed.has(this.#tip + 1) && this.#parts.isAlone?.() === true
+    yield* observeIfWatched("witnesses", { _tag: "WitnessMissing", reason, stops }, { isSample: true })
     return false
   })
 

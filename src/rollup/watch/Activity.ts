@@ -2,7 +2,6 @@
  * Adds up what a window's events say about provers, payments and waiting blocks. Pure.
  */
 import type { L1Event } from "../../chains/l1/Events.ts"
-import type { Address } from "../../domain/Hash.ts"
 import { millis, mostProvers, type WatchedState } from "./WatchedState.ts"
 import type { Leftover } from "./Growth.ts"
 import type { ProverRecord, Summary } from "./Status.ts"
@@ -22,15 +21,6 @@ export const total = (events: ReadonlyArray<{ readonly amount: bigint }>): bigin
 export const timeOf = ({ at }: L1Event): number => millis(at.timestamp)
 
 export const lastTimeOf = (events: Events): number | null => events.length === 0 ? null : timeOf(events.at(-1)!)
-
-/** The account that paid the most prover fees. The newest payment could be a stranger's single wei. */
-export const payerIn = (events: Events): Address | undefined => {
-  const deposits = only(events, "Reserved").filter(({ lastBlock }) => lastBlock === 0)
-  const notForBlocks = new Set(deposits.map(({ at }) => at.transaction))
-  const fees = only(events, "Funded").filter(({ at }) => !notForBlocks.has(at.transaction))
-  const payers = Array.from(Map.groupBy(fees, ({ by }) => by), ([account, paid]) => ({ account, paid: total(paid) }))
-  return payers.sort((one, other) => Number(other.paid - one.paid))[0]?.account
-}
 
 /** The provers that are registered or have worked, the busiest first. */
 export const proversIn = (events: Events, { proverCount, provers }: WatchedState): ReadonlyArray<ProverRecord> => {

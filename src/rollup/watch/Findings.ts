@@ -1,7 +1,7 @@
 /**
  * Finds a rollup's conditions in its summary, and the verdict in the alarms. Pure.
  */
-import { Duration } from "effect"
+import { Duration, Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
@@ -21,7 +21,10 @@ const mostDelay = Duration.toMillis("1 hour")
 const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean => time >= (idleSince + turnsAt) / 2
 
 function* progressConditions({ l1: { time }, settling, successor }: Summary, rollup: RollupConfig): Generator<Condition> {
-  if (settling.phase === "off") yield { _tag: "VerifiersOff" }
+  if (settling.phase === "off") {
+    const named = successor && !successor.isDisabled && { successor: successor.contract, ...Struct.pick(successor, ["revivals"]) }
+    yield { _tag: "VerifiersOff", ...named }
+  }
   if (settling.deadlines !== null) {
     const { deadlineAt, idleSince, isAnnounced, revertAt, turnsAt } = settling.deadlines
     if (areTurnsNear(settling.deadlines, time)) yield { _tag: "TurnsNear", idle: time - idleSince, left: turnsAt - time }
@@ -38,7 +41,7 @@ function* progressConditions({ l1: { time }, settling, successor }: Summary, rol
   if (age > patience) yield { _tag: "CheckpointsStalled", age }
   if (successor !== null) {
     const { dueAt, ...named } = successor
-    yield { _tag: "SuccessorPending", ...named, left: dueAt - time }
+    yield { _tag: "SuccessorPending", ...named, left: dueAt - time, isSettlingOff: settling.phase === "off" }
   }
 }
 
@@ -58,9 +61,11 @@ function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: num
   if (fund !== null && fund.balanceWei < needed) yield { _tag: "FundRunningOut", holds: fund.balanceWei, needed }
   if (owedWei > 0n) yield { _tag: "FeesUnpaid", owed: owedWei }
   if (account === null) return
-  const low = { _tag: "PayerRunningOut", account: account.address, holds: account.balanceWei } as const
+  const { address, balanceWei: holds, isGuess = false } = account
+  const checkpointCost = rollup.settlementGas.checkpoint * baseFeeWei
+  const low = { _tag: "PayerRunningOut", account: address, holds, isGuess, isEmpty: holds < checkpointCost } as const
   // An empty account spends nothing, so its days are soon unknown.
-  if (account.balanceWei <= 10n * rollup.settlementGas.checkpoint * baseFeeWei) yield { ...low, left: null }
+  if (holds <= 10n * checkpointCost) yield { ...low, left: null }
   else if (account.days !== null && account.days < leastDays) yield { ...low, left: account.days * day }
 }
 
@@ -75,13 +80,19 @@ export const conditionsOf = (
   ...moneyConditions(summary, rollup, before.includes("PayerRunningOut") ? lowDays.end : lowDays.begin)
 ]
 
-const headlinesOf = ({ l1: { time }, progress, settling: { deadlines } }: Summary): Readonly<Record<string, string>> => ({
+const successorHeadline = (successor: Summary["successor"]): string => {
+  if (successor?.revivals !== undefined) return "the named successor would undo a switch-off"
+  return successor?.isDisabled ? "the named successor has no verifier" : "a successor is named"
+}
+
+const headlinesOf = ({ l1: { time }, progress, settling: { deadlines }, successor }: Summary): Readonly<Record<string, string>> => ({
   VerifiersOff: "settling is switched off",
   SettlementOverdue: `a final block has waited for ${spanText(progress.wait ?? 0)}`,
+  FinalityStalled: "the chain's blocks do not become final",
   BacklogGrowing: "settlement falls behind",
   BatchesLate: "behind the chain",
   ValidatorBehind: "a validator is behind the chain",
-  SuccessorPending: "a successor is named",
+  SuccessorPending: successorHeadline(successor),
   CheckpointsStalled: "no new checkpoints",
   FundRunningOut: "the fund is running out",
   PayerRunningOut: "the paying account is running out",
@@ -93,10 +104,15 @@ const headlinesOf = ({ l1: { time }, progress, settling: { deadlines } }: Summar
   }
 })
 
+/** These come with a long wait, and say more than its alarm. */
+const sayingMost: ReadonlyArray<ConditionCode> = ["SuccessorPending", "VerifiersOff", "RevertNear"]
+
 /** Names the gravest alarm. Never says that all is well without a fresh reading. */
 export const verdictOf = ({ alarms, isStale, rollup }: Pick<Status, "alarms" | "isStale" | "rollup">): Verdict => {
-  // Both follow a long wait, and say more than its alarm.
-  const gravest = alarms.find(({ code }) => code === "RevertNear" || code === "VerifiersOff") ?? gravestFirst(alarms)[0]
+  const [gravest] = [
+    ...sayingMost.flatMap((first) => alarms.filter((alarm) => alarm.code === first && isBlocking(alarm))),
+    ...gravestFirst(alarms)
+  ]
   const level = gravest !== undefined && isBlocking(gravest) ? "blocked" : "warning"
   if (isStale) return { level, text: "L1 cannot be read" }
   if (gravest === undefined) {

@@ -12,6 +12,7 @@ import { pausedAfter } from "../../domain/source/Pause.ts"
 import { isOverdue } from "../../domain/source/PlannedWait.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Informant } from "./Progress.ts"
+import { awaitsFinality } from "./Standstill.ts"
 import type { Progress, Summary } from "./Status.ts"
 import type { Reading } from "./Summary.ts"
 
@@ -132,7 +133,9 @@ const mayNeedBlock = ({ config, summary }: Evidence, { stage }: Oldest): boolean
 
 function* pauseCauses(evidence: Evidence, oldest: Oldest): Generator<Cause> {
   if (!mayNeedBlock(evidence, oldest)) return
-  if (evidence.keepsBatchOpen && oldest.stage === "unbatched") {
+  if (awaitsFinality(evidence.validators)) {
+    yield { text: "the chain's later blocks are not final", cure: "The team must follow \"The chain's finality stops\" in docs/rollup/recovery.md." }
+  } else if (evidence.keepsBatchOpen && oldest.stage === "unbatched") {
     yield {
       text: "the chain has paused, and this rollup closes a batch only when a later block comes",
       cure: "The team must send a transaction on the chain, or set `source.closeOnPause` as " +

@@ -15,8 +15,10 @@ import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
-import { only, payerIn } from "./Activity.ts"
+import { only } from "./Activity.ts"
 import { advanceWindow, emptyWindow, type EventWindow } from "./EventWindow.ts"
+import { type PayerEvidence, possiblePayers, presentPayer } from "./Payer.ts"
+import { SuccessorWatch } from "./SuccessorWatch.ts"
 import { millis, readWatchedState, type WatchedState } from "./WatchedState.ts"
 import type { GasSample, Reading } from "./Summary.ts"
 
@@ -38,8 +40,9 @@ interface Registration extends GasSample {
 }
 
 export interface ReaderOptions {
-  /** The account that pays. Without one, it is the one that L1 shows to pay. */
-  readonly payer: () => Address | undefined
+  readonly payer: () => Pick<PayerEvidence, "isOwn" | "named">
+  /** `join.json` as it is now. */
+  readonly stated: () => JoinFile
   readonly readsValidators: boolean
 }
 
@@ -48,9 +51,11 @@ export class Reader {
   readonly #join: JoinFile
   readonly #logs: LogSource
   readonly #options: ReaderOptions
+  readonly #successor: SuccessorWatch
   readonly #logReads = new Attempts<L1Unavailable>({ what: "read the events for the estimates" })
   #window: EventWindow = emptyWindow
   #registrations: ReadonlyArray<Registration> = []
+  #payers: ReadonlyArray<Address> = []
   #last: Reading & { readonly hash: Bytes32 } | undefined
 
   constructor(client: PublicClient, join: JoinFile, options: ReaderOptions) {
@@ -59,6 +64,7 @@ export class Reader {
     this.#join = join
     this.#logs = { ...makeReading(client, makeOffice(client, join, ask), emitters), deployedAt: join.block }
     this.#options = options
+    this.#successor = new SuccessorWatch(client, options.stated)
   }
 
   readonly read: Effect.Effect<Reading, L1Unavailable> = Effect.gen({ self: this }, function*() {
@@ -73,6 +79,7 @@ export class Reader {
       hash: head.hash,
       l1,
       standing,
+      objections: isKnown ? last.objections : yield* ask("eth_call", () => this.#successor.read(standing, head.number)),
       parameters: yield* this.#parametersAt(standing),
       validatorKeys: yield* this.#validatorsAt(standing, head),
       events: this.#window.events,
@@ -147,7 +154,12 @@ export class Reader {
   })
 
   async #readAccount(): Promise<Reading["account"]> {
-    const address = this.#options.payer() ?? payerIn(this.#window.events) ?? this.#registrations.at(-1)?.sender
-    return address === undefined ? null : { address, balance: Amount.make(await this.#client.getBalance({ address })) }
+    const stated = this.#options.payer()
+    const posters = this.#registrations.map(({ sender }) => sender)
+    this.#payers = possiblePayers({ ...stated, posters, events: this.#window.events, before: this.#payers })
+    const accounts = this.#payers.map(async (address) => {
+      return { address, balance: Amount.make(await this.#client.getBalance({ address })) }
+    })
+    return presentPayer(await Promise.all(accounts), stated.named)
   }
 }

@@ -2,6 +2,7 @@
  * What `lignum watch --json` prints, and `/status` answers. Times and durations are in milliseconds, and `null` means
  * unknown or none. The names of all amounts end in `Wei`: JSON has them as decimal strings, and the page finds them so.
  */
+import type { Revival } from "../../domain/contracts/Revival.ts"
 import type { Address } from "../../domain/Hash.ts"
 import type { ShownAlarm, Verdict } from "../../platform/monitor/Health.ts"
 
@@ -114,10 +115,19 @@ export interface Summary {
   /** `null` if the rollup has none. */
   readonly fund: Runway | null
   readonly reserve: Runway
-  readonly account: Runway & { readonly address: Address } | null
+  /** `isGuess`: no configuration names the account, or L1 shows another one to pay. Send no ether to it then. */
+  readonly account: Runway & { readonly address: Address; readonly isGuess?: boolean } | null
   readonly owedWei: bigint
-  /** `skipsProofsTo` is the block at which the successor resumes without proofs (ST-11). */
-  readonly successor: { readonly contract: Address; readonly dueAt: number; readonly skipsProofsTo?: number } | null
+  readonly successor: {
+    readonly contract: Address
+    readonly dueAt: number
+    /** The block at which it resumes without proofs (ST-11). */
+    readonly skipsProofsTo?: number
+    /** Its verifiers that have the keys of one that is switched off. */
+    readonly revivals?: readonly [Revival, ...Array<Revival>]
+    /** Whether it has no verifier that is on, although it is no wind-down. */
+    readonly isDisabled?: boolean
+  } | null
 }
 
 export interface ValidatorState {

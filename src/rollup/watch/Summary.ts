@@ -2,18 +2,20 @@
  * Sums up a rollup from what was read on L1. Pure.
  */
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
-import { Struct } from "effect"
+import { Array, Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
+import { noObjections, type Objections } from "../../chains/l1/contracts/Objections.ts"
 import type { CheckpointRegistered } from "../../chains/l1/Events.ts"
 import { signalOne } from "../../domain/Block.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { depositGas } from "../../domain/fees/FundDeposit.ts"
-import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import { zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { day } from "../../domain/SpanText.ts"
 import { absentLeadersIn } from "./AbsentLeaders.ts"
 import { backlogIn, type Events, lastTimeOf, leftoversIn, only, proversIn, timeOf, total } from "./Activity.ts"
 import { growthOf } from "./Growth.ts"
+import type { Payer } from "./Payer.ts"
 import { progressOf, type Told } from "./Progress.ts"
 import type { WatchedState } from "./WatchedState.ts"
 import type { Deadlines, Runway, Settling, Summary } from "./Status.ts"
@@ -33,7 +35,9 @@ export interface Reading {
   /** The window's events, which are complete up to the L1 time `eventsUntil`. */
   readonly events: Events
   readonly eventsUntil: number
-  readonly account: { readonly address: Address; readonly balance: bigint } | null
+  readonly account: Payer | null
+  /** To the named successor. */
+  readonly objections?: Objections | undefined
   readonly samples: ReadonlyArray<GasSample>
   readonly settledHeight?: number | null | undefined
 }
@@ -153,12 +157,21 @@ const governanceOf = ({ governor, pendingGovernor, validatorCount }: WatchedStat
   quorum: quorumOf(validatorCount)
 })
 
+const pendingSuccessor = ({ l1, objections = noObjections, standing: { successor } }: Reading): Summary["successor"] => {
+  if (successor === null || l1.time > successor.expiresAt) return null
+  const { isDisabled, revivals } = objections
+  return {
+    ...Struct.omit(successor, ["expiresAt"]),
+    ...Array.isReadonlyArrayNonEmpty(revivals) && { revivals },
+    ...isDisabled && { isDisabled }
+  }
+}
+
 export const summarize = (reading: Reading, config: RollupConfig, told: Told): Summary => {
   const { parameters, price } = config
   const { account, events, l1, standing } = reading
-  const { fund, multiplier, reserve, successor } = standing
+  const { fund, multiplier, reserve } = standing
   const [window, chain] = [windowOf(reading), liveChain(reading)]
-  const isPending = successor !== null && l1.time <= successor.expiresAt
   const settling = settlingOf(reading, chain, config)
   return {
     l1,
@@ -173,8 +186,8 @@ export const summarize = (reading: Reading, config: RollupConfig, told: Told): S
     price: { paidWei: pricePaid(chain), floorWei: price.floor, multiplier: Number(multiplier) / Number(signalOne) },
     fund: hasFund(parameters) ? runway(fund, fundCostOf(events), window) : null,
     reserve: runway(reserve, drawnFrom("protocol", events), window),
-    account: account && { address: account.address, ...runway(account.balance, costOf(reading), window) },
+    account: account && { ...Struct.omit(account, ["balance"]), ...runway(account.balance, costOf(reading), window) },
     owedWei: standing.owed,
-    successor: isPending ? Struct.omit(successor, ["expiresAt"]) : null
+    successor: pendingSuccessor(reading)
   }
 }

@@ -24,6 +24,7 @@ import { type AskReport, Informants } from "./Informants.ts"
 import { findLaggards } from "./Laggards.ts"
 import { findOverdue } from "./Overdue.ts"
 import { Reader } from "./Reader.ts"
+import { findStalledFinality, findStuckNodes, withStallCauses } from "./Standstill.ts"
 import type { Program, Status, Summary, ValidatorState } from "./Status.ts"
 import { type Reading, summarize } from "./Summary.ts"
 import { withWait } from "./WaitHistory.ts"
@@ -46,8 +47,10 @@ export interface WatchOptions {
   readonly terms?: KnownTerms | undefined
   /** L1's providers, with commas between them. */
   readonly url: string
-  /** The account that pays for the rollup, if `join.json` names none. Default: the one that L1 shows to pay. */
+  /** The account from which this program pays for the rollup. */
   readonly account?: Address | undefined
+  /** The account that pays, whatever `join.json` says. */
+  readonly payer?: Address | undefined
   /** Names beside `localhost` under which browsers reach the program. A validator is public, and answers to all. */
   readonly hostNames?: ReadonlyArray<string> | undefined
   /** The wait that the team has promised. Default: that of `join`, or else what the sizes give. */
@@ -66,6 +69,8 @@ export interface Observation {
   readonly reading: Reading
   readonly summary: Summary
   readonly conditions: ReadonlyArray<Condition>
+  /** The validators whose nodes lag. After a pause of the chain, that is so for a moment with all but the first. */
+  readonly stuck?: ReadonlyArray<Condition>
 }
 
 /** Strangers read a validator's alarms. */
@@ -108,16 +113,19 @@ export class Watcher {
     const keepsBatchOpen = join.source !== undefined && !join.source.closeOnPause && !running?.isDisputed("source.closeOnPause")
     const evidence = { reading, summary, config, found, keepsBatchOpen, validators: told.validators }
     const overdue = findOverdue(evidence, this.#raised.includes("SettlementOverdue"))
-    return { reading, summary, conditions: [...overdue, ...found] }
+    const { validators } = told
+    const conditions = [...overdue, ...findStalledFinality(summary, validators), ...withStallCauses(found, summary, validators)]
+    return { reading, summary, conditions, stuck: findStuckNodes(summary, validators) }
   })
 
   /** Observes once. After a failure, the last summary and its alarms stay. */
   readonly refresh: Effect.Effect<void, L1Unavailable> = Effect.gen({ self: this }, function*() {
     const { own, program } = this.#options
-    const { conditions, summary: rollup } = yield* this.observe
+    const { conditions, stuck, summary: rollup } = yield* this.observe
     const state = own && Effect.timeout(own.state, "1 second")
     const validator = state && (yield* Effect.orElseSucceed(state, () => this.#known.validator))
     yield* this.#parts.alarms.observe("the rollup's watcher", conditions)
+    yield* this.#parts.alarms.observe("the validators' nodes", stuck, { after: "2 minutes", isSample: true })
     const before = this.#known.rollup?.settling.settledBlock
     const { settledBlock: tip, settledHeight } = rollup.settling
     const readAt = yield* Clock.currentTimeMillis
@@ -171,10 +179,15 @@ export class Watcher {
 }
 
 export const makeWatcher = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Watcher, never, Alarms | Scope.Scope> {
-  const { account, join, program, running, url } = options
+  const { account, join, payer, program, running, url } = options
+  const stated = (): JoinFile => running?.stated ?? join
   const { follower } = yield* lastingClient(url, join)
   const reader = new Reader(follower, join, {
-    payer: () => running?.isDisputed("payer") ? undefined : join.payer ?? account,
+    stated,
+    payer: () => {
+      const named = payer ?? stated().payer ?? account
+      return { named, isOwn: named === (payer ?? account) }
+    },
     // Other programs have a view of L1, which shows them.
     readsValidators: program === "watch" && running?.join.validators !== undefined
   })

@@ -3,6 +3,8 @@ import { Effect, Option, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { withLog } from "../../../src/cli/log.ts"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
+import { activeAlarm } from "../../../src/platform/monitor/Health.ts"
+import { conditionFamily } from "../../../src/platform/monitor/Metrics.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { asPart } from "../../../src/platform/process/Part.ts"
 
@@ -25,6 +27,17 @@ describe("Alarms", () => {
       withLog("Info", ({ code, level }) => void levels.push(`${level} ${code}`))
     )
     assert.deepStrictEqual(levels, ["WARN NotRegistered", "ERROR RoleFailing"])
+  })
+
+  test("are logged again, and change their series, when their facts make them blocking", function*({ observe }) {
+    const levels: Array<string> = []
+    for (const lacksQuorum of [false, false, true]) {
+      const seen = { _tag: "CheckpointsStalled", age: 1, lacksQuorum }
+      yield* withLog("Info", ({ level }) => void levels.push(level))(observe("the watcher", seen))
+    }
+    const series = conditionFamily((on) => on.map(activeAlarm)).read(yield* present)
+    const own = series.filter(([{ code }]) => code === "CheckpointsStalled").map(([{ severity }, value]) => `${severity} ${value}`)
+    assert.deepStrictEqual([levels, own], [["WARN", "ERROR"], ["warning 0", "blocking 1"]])
   })
 
   test("are one record each from start to end, also when others start meanwhile", function*({ observe }) {

@@ -38,3 +38,9 @@ live("a lookup that hangs holds up no other request", function*() {
   yield* Effect.forkScoped(source.part(hash), { startImmediately: true })
   assert.strictEqual(yield* source.finalHeight, 1)
 })
+
+live("a program may state its head with its final block, and gets no further request for it", function*() {
+  for (const [head, height] of [[9, 9], [undefined, 5], [2, 5], ["0xabc", 5], [{ number: 9 }, 5]]) {
+    assert.deepStrictEqual(yield* (yield* sourceWith({ height: 5, head }, "exit 1")).head, { height })
+  }
+})

@@ -36,10 +36,19 @@ for (
   })
 }
 
-test("tells the poster that it waits for L1's finality", function*(world, validator) {
+test("is blocked by a block from the future, and tells the poster whose clock is ahead", function*(world, validator) {
   yield* world.after(70, { final: 1, blocks: { 1: { timestamp: 7_200n } } })
-  assert.include((yield* validator.offer).trouble, "L1 is slow to finalise, or the chain's clock is ahead")
+  assert.match((yield* validator.offer).trouble, /dated 1 h 5\d min ahead.*clock of the chain's sequencer/)
+  assert.deepStrictEqual((yield* validator.alarms()).map(({ severity }) => severity), ["blocking"])
 })
+
+for (const [size, severity] of [[1, "blocking"], [4, "warning"]]) {
+  test(`a missing witness is ${severity} at one of ${size} validators, which still signs`, function*(world, validator) {
+    yield* world.after(90, { final: 2, client: undefined })
+    assert.deepStrictEqual((yield* validator.alarms()).map((alarm) => [alarm.cause._tag, alarm.severity]), [["WitnessMissing", severity]])
+    assert.deepStrictEqual([(yield* validator.offer).trouble, yield* validator.offered()], [undefined, [2]])
+  }, { size })
+}
 
 test("is behind while L1 has later batches, although its node moves", function*(world) {
   yield* world.after(5, { final: 6 })

@@ -110,3 +110,31 @@ test("a settled block keeps its time for a day, in case L1 takes its update back
   yield* pass(1)
   assert.strictEqual(yield* finalAt(10), 49)
 })
+
+test("a stall of finality outlasts a restart, and a head that only stays ahead is none", function*({ node, open, pass }) {
+  const growsSince = Effect.flatMap(open, (times) => Effect.map(times.look(1), () => times.heights.growsSince))
+  yield* pass(5, { looks: false })
+  node.unfinal = 3
+  yield* pass(60, { grows: false })
+  assert.isNull(yield* growsSince)
+  node.unfinal++
+  yield* pass(1)
+  yield* pass(60, { grows: false })
+  assert.strictEqual(yield* growsSince, 66 * minute)
+  node.unfinal--
+  assert.isNull(yield* growsSince)
+})
+
+for (const [kind, minutes] of [["a node", 551], ["a command", 61]]) {
+  test(`a stall that began while the validator was down counts from its start, as far as ${kind} tells`, function*({ node, open, pass }) {
+    if (kind === "a command") node.head = Effect.sync(() => ({ height: node.made.length - 1 }))
+    yield* pass(1)
+    yield* pass(549, { looks: false, grows: false })
+    yield* pass(10, { looks: false })
+    yield* pass(41, { looks: false, grows: false })
+    node.unfinal = 10
+    const times = yield* open
+    yield* times.look(1)
+    assert.strictEqual(times.heights.growsSince, minutes * minute)
+  })
+}

@@ -37,6 +37,7 @@ export const database = Effect.suspend(() => Effect.map(Layer.build(layerSqlite(
 /** A test changes the fields of `node`. `blocks` has other fields for some heights, or null for a missing block. */
 const sourceOf = (node) => ({
   finalHeight: Effect.suspend(() => node.isDown ? down("no connection") : Effect.succeed(node.final)),
+  head: Effect.sync(() => ({ height: node.head ?? node.final })),
   block: (height) =>
     Effect.suspend(() => {
       if (height < node.oldest || node.blocks?.[height] === null) return pruned(`it lacks block ${height}`)

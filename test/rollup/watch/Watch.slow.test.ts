@@ -5,7 +5,9 @@ import { Context, Effect, Exit, Layer, Logger, Scope } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { readFileSync, writeFileSync } from "node:fs"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
+import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { RollupView } from "../../../src/chains/l1/RollupView.ts"
+import { RunningJoin } from "../../../src/chains/RunningJoin.ts"
 import { listenHttp } from "../../../src/platform/net/HttpListener.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { startWatch } from "../../../src/rollup/watch/Watch.ts"
@@ -167,6 +169,19 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
     const { alarms, rollup: { progress, settling } } = await look()
     expect([settling.reverts, settling.lag < 3_600_000, progress.wait > 20 * 3_600_000]).toEqual([1, true, true])
     expect(alarms).toMatchObject([{ code: "SettlementOverdue", message: expect.stringContaining("already reverted") }])
+  })
+
+  it("follows the paying account in join.json, and asks for no ether for a former one", async () => {
+    const [file, former] = [`${rollup.file}.rotated`, `0x${"12".repeat(20)}`]
+    const name = (payer) => writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(rollup.file, "utf8")), payer }))
+    name(former)
+    const join = await run(readJoinFile(file))
+    const running = await run(RunningJoin.follow(file, join, { unused: ["payer"] }))
+    const rotated = await withAlarms(makeWatcher({ program: "watch", join, running, url: rollup.l1 }))
+    const { alarms, rollup: { account } } = await look(rotated)
+    expect([account.address, account.isGuess, JSON.stringify(alarms).includes(former)]).toEqual([rollup.payer, true, false])
+    name(rollup.payer)
+    await expect.poll(async () => (await look(rotated)).rollup.account, patiently).toMatchObject({ address: rollup.payer, isGuess: false })
   })
 
   it("reports the validators' decisions", async () => {

@@ -1,0 +1,72 @@
+/**
+ * Says why L1 gets no checkpoint while no final block is known to wait, from the validators' reports. Pure.
+ *
+ * The wait of `Progress.ts` begins when a block is final at a validator. So it stays zero while the chain finalizes
+ * nothing, and while the validators are down or cut off from the chain. Neither must pass for a chain without users.
+ */
+import type { Condition } from "../../domain/Condition.ts"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import type { Informant } from "./Progress.ts"
+import type { Summary } from "./Status.ts"
+
+/** A validator's node of the chain, as that validator has just told. */
+interface Node {
+  readonly name: string
+  readonly head: number
+  readonly final: number
+  readonly quietFor: number
+  readonly unfinalFor: number
+}
+
+const nodesOf = (validators: ReadonlyArray<Informant>): ReadonlyArray<Node> =>
+  validators.flatMap(({ isSilent, name, report }) => {
+    if (isSilent || report === undefined) return []
+    const { heights: { final, head }, quietFor, unfinalFor = 0 } = report
+    return final === null || head === null ? [] : [{ name, head, final, quietFor, unfinalFor }]
+  })
+
+const leavesNoQuorum = (failing: number, { governance }: Summary): boolean => governance.validators - failing < governance.quorum
+
+/** A stall is the chain's if no node has a later final block, or if the other validators are no quorum. */
+export const findStalledFinality = (summary: Summary, validators: ReadonlyArray<Informant>): ReadonlyArray<Condition> => {
+  const { plannedWait } = summary.progress
+  const nodes = nodesOf(validators)
+  const stalled = nodes.filter(({ unfinalFor }) => unfinalFor > plannedWait).sort((one, other) => other.final - one.final)
+  const [first] = stalled
+  if (first === undefined) return []
+  const isOvertaken = nodes.some(({ final }) => final > first.final)
+  if (isOvertaken && !leavesNoQuorum(stalled.length, summary)) return []
+  const some = stalled.length < nodes.length && { validators: stalled.map(({ name }) => name) }
+  return [{ _tag: "FinalityStalled", final: first.final, head: first.head, lasting: first.unfinalFor, ...some }]
+}
+
+/** A node that stands still looks sound to its own validator. Only the comparison with the others shows it. */
+export const findStuckNodes = ({ progress }: Summary, validators: ReadonlyArray<Informant>): ReadonlyArray<Condition> => {
+  const nodes = nodesOf(validators)
+  const [furthest] = nodes.toSorted((one, other) => other.final - one.final)
+  return nodes.flatMap(({ final, name, quietFor }): ReadonlyArray<Condition> => {
+    const lag = quietFor - furthest!.quietFor
+    const isStuck = final < furthest!.final && lag > progress.plannedWait
+    return isStuck ? [{ _tag: "ValidatorBehind", validator: name, lag, heights: { own: final, others: furthest!.final } }] : []
+  })
+}
+
+/** Whether the chain makes blocks that are not final yet. A further transaction would then not help. */
+export const awaitsFinality = (validators: ReadonlyArray<Informant>): boolean => nodesOf(validators).some(({ unfinalFor }) => unfinalFor > 0)
+
+const faultOf = ({ isSilent, name, report }: Informant): ReadonlyArray<string> => {
+  if (isSilent) return [`${name} does not answer`]
+  const alarm = report?.alarms.find(({ code, stopsSigning }) => stopsSigning ?? code === "SourceDown")
+  return alarm === undefined ? [] : [`${name} has ${excerpt(alarm.code)}: ${excerpt(alarm.message)}`]
+}
+
+/** Adds to `CheckpointsStalled` what the validators show of its cause. */
+export const withStallCauses = (
+  conditions: ReadonlyArray<Condition>,
+  summary: Summary,
+  validators: ReadonlyArray<Informant>
+): ReadonlyArray<Condition> => {
+  const faults = validators.flatMap(faultOf)
+  const causes = { faults, lacksQuorum: leavesNoQuorum(faults.length, summary), awaitsFinality: awaitsFinality(validators) }
+  return conditions.map((condition) => condition._tag === "CheckpointsStalled" ? { ...condition, ...causes } : condition)
+}

@@ -1,0 +1,41 @@
+/**
+ * Tells a watcher what speaks against installing the named successor.
+ *
+ * A watcher may run through several upgrades with its first `join.json`. So it notes each state update's keys while
+ * they are on, and goes by the file only for a verifier that it has never seen on.
+ */
+import type { Hex, PublicClient } from "viem"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { keysOn, noObjections, type Objections, readObjections, type SystemKeys, systemsOf } from "../../chains/l1/contracts/Objections.ts"
+import type { Address } from "../../domain/Hash.ts"
+import type { WatchedState } from "./WatchedState.ts"
+
+export class SuccessorWatch {
+  readonly #client: PublicClient
+  readonly #stated: () => JoinFile
+  #active: { readonly stateUpdate: Address; readonly keys: ReadonlyMap<number, Hex | null> } | undefined
+
+  constructor(client: PublicClient, stated: () => JoinFile) {
+    this.#client = client
+    this.#stated = stated
+  }
+
+  /** Asks L1 only after an installation, and while a successor is named. */
+  async read({ stateUpdate, successor }: WatchedState, block: bigint): Promise<Objections> {
+    const at = { registry: this.#stated().registry, block }
+    if (this.#active?.stateUpdate !== stateUpdate) {
+      const on = await keysOn(this.#client, at, stateUpdate)
+      this.#active = { stateUpdate, keys: new Map(on.map(({ id, keys }) => [id, keys])) }
+    }
+    if (successor === null) return noObjections
+    return readObjections(this.#client, { ...at, active: stateUpdate, successor: successor.contract }, this.#systems())
+  }
+
+  #systems(): ReadonlyArray<SystemKeys> {
+    const systems = new Map(systemsOf(this.#stated()).map((each) => [each.id, each]))
+    for (const [id, keys] of this.#active!.keys) {
+      systems.set(id, { id, keys, system: systems.get(id)?.system ?? String(id) })
+    }
+    return [...systems.values()]
+  }
+}
