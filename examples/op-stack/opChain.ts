@@ -13,7 +13,7 @@ export type Call = <A>(result: Schema.Decoder<A>, method: string, ...params: Rea
 export class Pruned extends Error {}
 
 const BlockId = Schema.Struct({ hash: Schema.String, number: Schema.Int })
-const SyncStatus = Schema.Struct({ finalized_l1: BlockId, finalized_l2: BlockId })
+const SyncStatus = Schema.Struct({ finalized_l1: BlockId, finalized_l2: BlockId, unsafe_l2: Schema.optionalKey(BlockId) })
 const RollupConfig = Schema.Struct({ genesis: Schema.Struct({ l1: BlockId, l2: BlockId }) })
 const SafeHead = Schema.Struct({ l1Block: BlockId, safeHead: BlockId })
 type SafeHead = typeof SafeHead.Type
@@ -41,8 +41,10 @@ export class OpChain {
     this.#opNode = opNode
   }
 
-  async finalHeight(): Promise<number> {
-    return (await this.#opNode(SyncStatus, "optimism_syncStatus")).finalized_l2.number
+  /** The final block, and the newest one. The head shows that the chain makes blocks while its batcher is down. */
+  async heights(): Promise<{ readonly height: number; readonly head: number }> {
+    const { finalized_l2, unsafe_l2 = finalized_l2 } = await this.#opNode(SyncStatus, "optimism_syncStatus")
+    return { height: finalized_l2.number, head: unsafe_l2.number }
   }
 
   async block(height: number): Promise<Schema.JsonObject & { readonly inbox: string }> {

@@ -39,10 +39,10 @@ const answer = async (chain: OpChain, witnesses: Witnesses | undefined, line: st
   const asked = Schema.decodeSync(Request)(line)
   switch (asked.request) {
     case "final": {
-      const height = await chain.finalHeight()
+      const { head, height } = await chain.heights()
       // `lignum deploy` starts the rollup there, and op-evm reads the chain's settings from a block's first transaction.
       if (witnesses && height === 0) throw new Error("only the genesis is final, and op-evm must start after it. Wait for block 1")
-      return { height, parts: witnesses !== undefined }
+      return { height, head, parts: witnesses !== undefined }
     }
     case "block":
       return chain.block(asked.height)

@@ -21,6 +21,12 @@ test("asks L1 once for each header, when the batcher posts every 1,500 blocks", 
   assert.deepStrictEqual(askedHeaders.toSorted(), l1.slice(5).map(({ hash }) => hash).toSorted())
 })
 
+test("states the chain's head beside its final block", function*() {
+  const source = yield* sourceAt((yield* startStandInNodes({ posted: 1 })).urls)
+  const final = yield* source.finalHeight
+  assert.deepStrictEqual(yield* source.head, { height: final + 7 })
+})
+
 test("has the witness of a block that reads 11,000 full contracts, which differ only at their ends", function*() {
   const [count, size] = [11_000, 24_576]
   assert.isAbove(2 * count * size, constants.MAX_STRING_LENGTH)

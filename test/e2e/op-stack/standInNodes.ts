@@ -27,7 +27,7 @@ export const startStandInNodes = Effect.fnUntraced(function*({ codes = () => [],
   const l1Info = (height) => concat(["0x7e", toRlp([concat([pad("0x", { size: 100 }), l1[Math.floor(height / 6)].hash])])])
   const methods = {
     optimism_rollupConfig: () => ({ genesis: { l1: first.l1Block, l2: first.safeHead } }),
-    optimism_syncStatus: () => ({ finalized_l1: last.l1Block, finalized_l2: last.safeHead }),
+    optimism_syncStatus: () => ({ finalized_l1: last.l1Block, finalized_l2: last.safeHead, unsafe_l2: { hash: zeroHash, number: last.safeHead.number + 7 } }),
     optimism_safeHeadAtL1Block: (number) => Number(number) < posted ? first : last,
     eth_getBlockByNumber: (at) => ({ hash: pad(at), parentHash: pad(toHex(at - 1)), stateRoot: zeroHash, gasUsed: "0x0", timestamp: toHex(2 * at) }),
     debug_getRawBlock: (at) => toRlp([[], [l1Info(Number(at))]]),
