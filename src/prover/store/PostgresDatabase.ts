@@ -51,10 +51,10 @@ const longestPause = "250 millis"
  * Why a request waits. Once the database has worked, the host waits for every connection that fails, also for one that is refused: the
  * operator can undo a changed password or certificate while the host runs.
  */
-const whyNow = (error: SqlError.SqlError): string | undefined => {
+const whyNow = (url: Redacted.Redacted<string>) => (error: SqlError.SqlError): string | undefined => {
   const diagnosis = diagnose(error)
   const { _tag, operation } = error.reason
-  return diagnosis.isTransient || _tag === "ConnectionError" || operation === "connect" ? explanationOf(diagnosis) : undefined
+  return diagnosis.isTransient || _tag === "ConnectionError" || operation === "connect" ? `${shown(url)}: ${explanationOf(diagnosis)}` : undefined
 }
 
 const shown = (url: Redacted.Redacted<string>): string => maskDatabaseUrl(Redacted.value(url))
@@ -142,7 +142,7 @@ export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | Sq
     for (const name of ignored) yield* Effect.logWarning(`the parameter ${name} of the database's URL has no effect`)
     const client = yield* clientOf(sessions)
     const desk = yield* makeNewsDesk
-    const persistence = makePersistence(whyNow, longestPause)
+    const persistence = makePersistence(whyNow(url), longestPause)
     const persist = <A, E, R>(work: Effect.Effect<A, E, R>) =>
       Effect.flatMap(Effect.serviceOption(client.transactionService), (transaction) => {
         // A part of a transaction would be retried on the same connection, so only the whole is.
@@ -163,7 +163,7 @@ export const layer = (url: Redacted.Redacted<string>): Layer.Layer<Database | Sq
       commit: (work) => persist(client.withTransaction(Effect.flatMap(work, ({ news, result }) => Effect.as(tell(news), result)))),
       read: persist,
       news: desk.news,
-      trouble: Effect.map(persistence.trouble, (reason) => reason && `${shown(url)}: ${reason}`),
+      trouble: persistence.trouble,
       unreadable: makeUnreadableRows()
     })
     return Context.make(Database, database).pipe(Context.add(SqlClient.SqlClient, client), Context.add(Require, sessions.admission.require))
