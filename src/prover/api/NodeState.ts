@@ -53,7 +53,7 @@ export const NodeSection = Schema.Struct({
   roles: Schema.Array(ChildStatus),
   /** Oldest first. */
   alarms: Schema.Array(ActiveAlarm),
-  /** Only in a cluster: its hosts by name. Empty while the database does not work. */
+  /** Only in a cluster: its hosts by name, and the control hosts that are gone. Empty while the database does not work. */
   hosts: Schema.optionalKey(Schema.Array(ClusterHost))
 }).annotate({ identifier: "NodeSection" })
 

@@ -4,8 +4,9 @@
  * The problem: hosts on one machine share the port, so it goes with the role `node`. But a host without its database
  * has no role, and just then its operator needs the probes and the alarms.
  *
- * The invariant: the port is open while the host has that role, or is cut off from the database. After an outage it
- * stays open until some host runs the role again, so that a client of the same host notices no gap.
+ * The invariant: the port is open while the host has that role, or is cut off from the database. It closes only once
+ * the database confirms that the role has left. After an outage it stays open until another host has the role, so that
+ * a client of the same host notices no gap.
  */
 import { Effect, Layer, Option, RcRef, Schedule, Stream, SubscriptionRef } from "effect"
 import { superviseLoops } from "../../platform/process/Loops.ts"
@@ -65,20 +66,29 @@ export const keepApi = Effect.fnUntraced(function*<E, R>(
   }
   const api = yield* RcRef.make({ acquire: serve(parts) })
 
-  let runsRole = false
-  const hasHolder = Effect.map(leases.holder("node"), (holder) => runsRole || Option.exists(holder, ({ host }) => host !== name))
-  const standIn = Effect.gen(function*() {
-    yield* untilNot(Stream.map(isCutOff, (is) => !is))
+  const runsRole = yield* SubscriptionRef.make(false)
+  const isNeeded = Stream.zipLatestWith(isCutOff, SubscriptionRef.changes(runsRole), (cutOff, runs) => cutOff || runs)
+  let hadOutage = false
+  const hasLeft = Effect.gen(function*() {
+    yield* untilNot(isNeeded)
+    const holder = yield* leases.holder("node")
+    return Option.match(holder, { onNone: () => !hadOutage, onSome: ({ host }) => host !== name })
+  })
+  const keep = Effect.gen(function*() {
+    yield* untilNot(Stream.map(isNeeded, (is) => !is))
     // Another host on this machine may have the port.
     if (Option.isNone(yield* Effect.option(RcRef.get(api)))) return
-    yield* untilNot(isCutOff)
-    yield* Effect.repeat(hasHolder, { schedule: Schedule.spaced("100 millis"), until: (has) => has })
+    yield* Effect.repeat(hasLeft, { schedule: Schedule.spaced("50 millis"), until: (has) => has })
   })
+  const note = (why: string | undefined) => {
+    hadOutage = why !== undefined || (hadOutage && !SubscriptionRef.getUnsafe(runsRole))
+    return SubscriptionRef.set(outage, why)
+  }
   yield* superviseLoops({
-    "watch for outages": Stream.runForEach(outages, (why) => SubscriptionRef.set(outage, why)),
-    "API's stand-in": Effect.repeat(Effect.scoped(standIn), lookEvery)
+    "watch for outages": Stream.runForEach(outages, note),
+    "keeper of the API": Effect.repeat(Effect.scoped(keep), lookEvery)
   })
-  const run = Effect.acquireRelease(Effect.sync(() => runsRole = true), () => Effect.sync(() => runsRole = false))
+  const run = Effect.acquireRelease(SubscriptionRef.set(runsRole, true), () => SubscriptionRef.set(runsRole, false))
   return Effect.tap(RcRef.get(api), run)
 })
 

@@ -1,5 +1,5 @@
 /**
- * Lists an operator's hosts with their roles, also those that are gone.
+ * Lists an operator's hosts with their roles, also the control hosts that are gone.
  *
  * Each host signs the roster every few seconds. Hosts of 0.5.0 do not, but they repeat their alarms, and so show that
  * they run.
@@ -18,8 +18,8 @@ const interval = Duration.seconds(3)
 /** A host is gone after so many missed intervals. */
 const mostMissed = 3
 
-/** How long a host that is gone stays in the list. Prover hosts come and go by the hour, often under new names. */
-const listedFor = { control: Duration.days(1), prover: Duration.minutes(10) }
+/** How long a control host that is gone stays in the list. Prover hosts come and go by the hour, so they do not stay. */
+const listedFor = Duration.days(1)
 
 /** Times are milliseconds since 1970, by the database's clock. */
 const Row = Schema.Struct({
@@ -41,9 +41,9 @@ const hostOf = (row: typeof Row.Type): ReadonlyArray<ClusterHost> => {
   const signs = signedAt !== null && saidAt - signedAt < Duration.toMillis(usualInterval)
   const seenAt = signs ? signedAt : saidAt
   const isGone = now - seenAt > mostMissed * Duration.toMillis(signs ? interval : usualInterval)
-  const controls = signs ? row.controls === true : holds.length > 0 || (!takesJobs && !isGone)
+  const controls = signs ? row.controls === true : holds.length > 0
   const proves = signs ? row.proves === true : takesJobs
-  if (now - seenAt > Duration.toMillis(listedFor[proves && !controls ? "prover" : "control"])) return []
+  if (isGone && !controls) return []
   return [{
     name,
     version: signs ? row.version : null,
@@ -77,7 +77,7 @@ const readRoster: Effect.Effect<ReadonlyArray<ClusterHost>, never, Database> = E
       EXISTS (SELECT 1 FROM job_hosts j WHERE j.name = known.host) AS "takesJobs",
       ARRAY(SELECT role FROM role_leases l WHERE l.host = known.host ORDER BY role) AS "holds"
     FROM (host_alarms FULL JOIN host_roster USING (host)) AS known
-    WHERE greatest(said_at, signed_at) > ${time} - ${Duration.toMillis(listedFor.control)} ORDER BY host`)
+    WHERE greatest(said_at, signed_at) > ${time} - ${Duration.toMillis(listedFor)} ORDER BY host`)
   return (yield* Schema.decodeUnknownEffect(Schema.Array(Row))(rows)).flatMap(hostOf)
 }).pipe(Effect.orDie)
 
