@@ -79,7 +79,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. That is only a warning for the reward auditor, which settlement does not need."
+          summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. That is only a warning for the reward auditor, and for the role `node`, which serves a cluster's API. Settlement needs neither."
           description: "Fix what the failure names. The node keeps restarting the role, and its other roles run."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRoleFailing
@@ -87,7 +87,7 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. That is only a warning for the reward auditor, which settlement does not need."
+          summary: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. That is only a warning for the reward auditor, and for the role `node`, which serves a cluster's API. Settlement needs neither."
           description: "Fix what the failure names. The node keeps restarting the role, and its other roles run."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumStepFailing

@@ -8,6 +8,7 @@ it.for([
   [{ ...resting, kind: "claim" }, /^warning/],
   [{ _tag: "RoleFailing", role: "settler", failure: "no disk" }, /^blocking/],
   [{ _tag: "RoleFailing", role: "reward-auditor", failure: "no disk" }, /^warning/],
+  [{ _tag: "RoleFailing", role: "node", failure: "port 7710 is in use" }, /^warning/],
   [{ _tag: "AccountEmpty", balance: 0n, needed: 1n, account: "0xOwn" }, /Send ether to 0xOwn.*After a theft/],
   [{ _tag: "JobQuarantined", job: "j", subject: "a proof", failure: "invalid", hosts: ["gpu-2"] }, /has failed only on gpu-2/],
   [{ _tag: "ProofsNotTaken", system: "groth16", isSwitchedOff: true }, /a decision .* Nothing is wrong with this node/],

@@ -38,10 +38,10 @@ export const workConditions = {
   RoleFailing: kind({
     severity: "blocking",
     meaning: "A role of the node fails again and again. The node restarts it every 15 seconds; a cluster moves it to another host after eight failures. " +
-      "That is only a warning for the reward auditor, which settlement does not need.",
+      "That is only a warning for the reward auditor, and for the role `node`, which serves a cluster's API. Settlement needs neither.",
     facts: { role: Schema.String, failure: Schema.String },
     about: "role",
-    blocks: ({ role }) => role !== "reward-auditor",
+    blocks: ({ role }) => role !== "reward-auditor" && role !== "node",
     message: ({ failure, role }) => `the ${role} fails again and again: ${failure}`,
     cure: (_, { self }) => `Fix what the failure names. The ${self} keeps restarting the role, and its other roles run.`
   }),
