@@ -13,11 +13,12 @@ it.effect.each([
   ["is alone", [], [], "blocking"],
   ["has a sound host beside it", [host("second")], [], "warning"],
   ["has only a host with other keys beside it", [host("second", "b")], [], "blocking"],
-  ["has only a failing host beside it", [host("second")], [failing], "blocking"]
+  ["has only a failing host beside it", [host("second")], [{ cause: failing }], "blocking"],
+  ["shares its alarm with the other host", [host("second")], [{ cause: { ...failing, host: "first" }, hosts: ["first", "second"] }], "blocking"]
 ])("a failing host that %s", ([, others, shared, severity]) =>
   Effect.gen(function*() {
     const alarms = yield* Alarms
-    const changes = Stream.map(alarms.changes, (own) => [...own, ...shared.map((cause) => ({ cause }))])
+    const changes = Stream.map(alarms.changes, (own) => [...own, ...shared])
     yield* watchWorker(staying({ failures: 5, lastFailure: "no GPU" })).pipe(
       Effect.provideService(Jobs, { changes: staying({ hosts: [host("first"), ...others] }) }),
       Effect.provideService(ProvingHost, { name: "first" }),

@@ -11,9 +11,14 @@ import { ProvingHost, type WorkerStatus } from "../../jobs/ProvingWorker.ts"
 /** Failures in a row after which the operator is told that this host cannot prove. */
 const failuresToAlarm = 5
 
+/** A cluster shows the same alarm of several hosts as one, with the facts of the first. */
+const failingIn = ({ cause, hosts }: Alarm): ReadonlyArray<string | undefined> => {
+  return cause._tag === "ProverFailing" ? hosts ?? [cause.host] : []
+}
+
 /** The hosts that can do all that this one can, and have not failed in the same way. */
 const standIns = (own: string, { hosts }: JobsView, alarms: ReadonlyArray<Alarm>): number => {
-  const failing = new Set([own, ...alarms.map(({ cause }) => cause._tag === "ProverFailing" ? cause.host : undefined)])
+  const failing = new Set([own, ...alarms.flatMap(failingIn)])
   const { proofSystems = [], sizes = [] } = hosts.find(({ name }) => name === own)?.can ?? {}
   return hosts.filter(({ can, draining, name }) =>
     !failing.has(name) && !draining && sizes.every((size) => can.sizes.includes(size)) &&
