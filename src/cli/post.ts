@@ -5,6 +5,7 @@ import { Effect, Option, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import { postRollup } from "../rollup/posting/PostRollup.ts"
 import { headOf } from "../chains/l1/view/Head.ts"
+import { Consent } from "../domain/contracts/Revival.ts"
 import { Address } from "../domain/Hash.ts"
 import { hostNamesFlag, serverFlags } from "./serverFlags.ts"
 import { withServerLog } from "./log.ts"
@@ -41,7 +42,7 @@ export const post = Command.make(
       Flag.withDescription("Install this successor when its delay has passed"),
       Flag.withDefault(undefined)
     ),
-    switchOn: Flag.String("switch-on").pipe(
+    switchOn: typedFlag("switch-on", Consent).pipe(
       Flag.withDescription("Let --install undo this switch-off, as SYSTEM@SUCCESSOR; repeatable"),
       Flag.atLeast(0)
     ),

@@ -54,6 +54,10 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
       assert.match(stderr, /\n +\[2J 2Jall is well: there is no such field/)
     }))
 
+  it.each(["groth16", "groth16@", "groth16@0x12", `0x${"1".repeat(40)}`])("--switch-on %s, which would confirm nothing", async (value) => {
+    assertPlainRefusal(await lignumHere(["post", "--switch-on", value]), /--switch-on/, /@ and the successor's address/)
+  })
+
   it("a value out of range", async () => {
     assertPlainRefusal(await lignumHere(["devnet", "--until-updates", "0"]), /until-updates/)
     assertPlainRefusal(await lignumHere(["devnet", "--block-time", "soon"]), /block-time/)

@@ -31,6 +31,10 @@ export const revivalCure = (revivals: ReadonlyArray<Revival>): string => {
 /** The team's word that the keys are sound. It names the successor, so that a forgotten flag confirms no later one. */
 export const consentTo = (system: string, successor: Address): string => `${system}@${successor}`
 
+export const Consent = Schema.String.check(
+  Schema.isPattern(/^[^@\s]+@0x[0-9a-fA-F]{40}$/, { expected: "a proof system's name, then @ and the successor's address, as `lignum decide` prints them" })
+)
+
 export const switchOnFlags = (revivals: ReadonlyArray<Revival>, successor: Address): string => {
   return revivedSystems(revivals).map((system) => `--switch-on ${consentTo(system, successor)}`).join(" ")
 }
