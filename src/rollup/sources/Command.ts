@@ -58,6 +58,8 @@ const converse = Effect.fnUntraced(function*(
 /** An older program may use these names for its own ends. So `parts` counts only if it is `true`, and `head` if it is a height. */
 const Final = Schema.Struct({ height: Height, parts: Schema.optionalKey(Schema.Unknown), head: Schema.optionalKey(Schema.Unknown) })
 const isHeight = Schema.is(Height)
+const unusableHead = "the source's command states a `head` that is no block number, so lignum ignores it, and cannot tell " +
+  "when the chain's finality stops. Write it as a number without quotes, like `height`"
 const Found = Schema.Struct({ part: Schema.NullOr(HexBytes) })
 const Written = Schema.Struct({ file: Schema.Boolean })
 
@@ -81,10 +83,11 @@ export const commandSource = Effect.fnUntraced(function*(
   const askForPart = yield* converse(command, limits, Duration.seconds(30))
   let hasParts: boolean | undefined
   let newest: number | undefined
-  const finalHeight = Effect.map(ask(Final, { request: "final" }), ({ head, height, parts }) => {
+  const warnOfHead = yield* Effect.cached(Effect.logWarning(unusableHead))
+  const finalHeight = Effect.flatMap(ask(Final, { request: "final" }), ({ head, height, parts }) => {
     hasParts = parts === true
     newest = isHeight(head) ? Math.max(head, height) : height
-    return height
+    return Effect.as(head === undefined || isHeight(head) ? Effect.void : warnOfHead, height)
   })
   const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
   return {

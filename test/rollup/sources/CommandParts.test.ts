@@ -1,7 +1,7 @@
 // @module-tag realtime
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, it } from "@effect/vitest"
-import { Effect, Option } from "effect"
+import { Effect, Logger, Option } from "effect"
 import { keccak256 } from "viem/utils"
 import { openSource } from "../../../src/rollup/sources/openSource.ts"
 
@@ -42,5 +42,15 @@ live("a lookup that hangs holds up no other request", function*() {
 live("a program may state its head with its final block, and gets no further request for it", function*() {
   for (const [head, height] of [[9, 9], [undefined, 5], [2, 5], ["0xabc", 5], [{ number: 9 }, 5]]) {
     assert.deepStrictEqual(yield* (yield* sourceWith({ height: 5, head }, "exit 1")).head, { height })
+  }
+})
+
+live("a head that is no block number gets one warning", function*() {
+  for (const [head, count] of [["9", 1], [-1, 1], [9, 0], [undefined, 0]]) {
+    const said = []
+    const source = yield* sourceWith({ height: 5, head }, "exit 1")
+    const logger = Logger.layer([Logger.make(({ message }) => said.push(String(message)))])
+    yield* Effect.provide(Effect.replicateEffect(source.finalHeight, 2), logger)
+    assert.lengthOf(said.filter((line) => line.includes("`head` that is no block number")), count)
   }
 })
