@@ -74,6 +74,7 @@ deployed("ST-11: a governor switches off after a naming, and neither its own pos
 deployed("ST-11: validators name the same keys after a switch-off, and only their word switches those on again", withSource, async (its) => {
   const { at, json, pass } = its
   await its.register(1)
+  assert.include(await its.refused(its.proposing("switch-off", "stand-in", "--in-successor")), "no successor is named")
   await pass("switch-off", "stand-in")
   const first = await pass("upgrade")
   for (const text of [first.shown, first.said]) assert.include(text, undoes)
