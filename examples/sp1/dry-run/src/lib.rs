@@ -6,10 +6,10 @@
 //!
 //! Nothing here decides whether a block is valid. The program does that afterwards, in SP1.
 
-use ethrex_common::types::{Block, BlockHeader, ChainConfig};
-use ethrex_rlp::decode::RLPDecode;
+use ethrex_common::types::ChainConfig;
 use evm::block;
 use evm::state::{State, Witness};
+use evm::wide::{self, Block};
 use statement::{Frames, Hash, Result, frames, keccak256};
 use std::collections::{BTreeSet, HashMap};
 
@@ -39,9 +39,9 @@ pub fn complete(rules: &[u8], witness: &[u8], parts: &[&[u8]]) -> Result<Complet
 /// Leaves out the headers beyond a gap, for which the programs of older key folders refuse a block.
 fn ancestors<'a>(block: &Block, headers: &[&'a [u8]]) -> Vec<&'a [u8]> {
     let by_hash: HashMap<Hash, &[u8]> = headers.iter().map(|it| (keccak256(it), *it)).collect();
-    let parent_of = |header: &BlockHeader| by_hash.get(&header.parent_hash.0).copied();
-    let next = |rlp: &&[u8]| parent_of(&BlockHeader::decode(rlp).ok()?);
-    std::iter::successors(parent_of(&block.header), next).collect()
+    let parent = by_hash.get(&block.narrow.header.parent_hash.0).copied();
+    let next = |rlp: &&[u8]| by_hash.get(&wide::parent_hash(rlp).ok()?.0).copied();
+    std::iter::successors(parent, next).collect()
 }
 
 /// Adds parts for as long as the block asks for known ones. Returns the hashes of the others.
@@ -67,7 +67,7 @@ fn fill<'a>(
 /// What the chain's client did not read cannot change the block's course. So one execution finds
 /// the next missing node of every path, and the depth of the trie bounds the executions.
 fn gaps(config: &ChainConfig, block: &Block, witness: &Witness) -> [BTreeSet<Hash>; 3] {
-    let parent_hash = block.header.parent_hash;
+    let parent_hash = block.narrow.header.parent_hash;
     let Some((state, parent)) = State::after(config, parent_hash, witness) else {
         // With other headers and not its parent's, the block is of another chain.
         let [.., headers] = witness;

@@ -161,6 +161,11 @@ pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
         }
         rules[name] = value.clone();
     }
+    // Without a blob schedule for Osaka, geth keeps Prague's, and ethrex would take mainnet's.
+    let prague = rules["blobSchedule"]["prague"].clone();
+    if !prague.is_null() && rules["blobSchedule"]["osaka"].is_null() {
+        rules["blobSchedule"]["osaka"] = prague;
+    }
     genesis::check_accounts(&genesis)?;
     Ok(serde_json::to_vec(&rules)?)
 }

@@ -25,12 +25,47 @@ fn has_only_storage(account: &Value) -> bool {
         Some(text) => text.trim_start_matches("0x").bytes().all(|digit| digit == b'0'),
         None => value.is_null() || *value == 0,
     };
-    // geth reads a field's name in any case.
-    let field = |name: &str| {
-        let mut fields = account.as_object().into_iter().flatten();
-        fields.find(|(key, _)| key.eq_ignore_ascii_case(name)).map_or(&Value::Null, |(_, it)| it)
-    };
+    let field = |name| field(account, name);
     let has_code = !matches!(field("code").as_str(), None | Some("" | "0x"));
     let has_storage = field("storage").as_object().is_some_and(|it| !it.values().all(is_zero));
     has_storage && !has_code && is_zero(field("nonce"))
+}
+
+/// geth reads a field's name in any case.
+fn field<'a>(account: &'a Value, name: &str) -> &'a Value {
+    let mut fields = account.as_object().into_iter().flatten();
+    fields.find(|(key, _)| key.eq_ignore_ascii_case(name)).map_or(&Value::Null, |(_, it)| it)
+}
+
+/// What may stop the chain's settlement later, although the program can start it.
+pub fn warnings(genesis: &Value) -> Vec<&'static str> {
+    let accounts = || genesis["alloc"].as_object().into_iter().flat_map(|alloc| alloc.values());
+    let numbers = |name| accounts().map(move |account| roughly(field(account, name)));
+    let blobs = &genesis["config"]["blobSchedule"];
+    let all = [
+        (
+            numbers("balance").sum::<f64>() >= 2f64.powi(200),
+            "the accounts hold 2^200 wei or more in all. A balance or the price of blobs could then \
+             overflow, and the program would refuse a valid block. Give the accounts less.",
+        ),
+        (
+            numbers("nonce").any(|nonce| nonce >= 2f64.powi(63)),
+            "an account has a nonce of 2^63 or more. If that overflows, the program may refuse a \
+             valid block. Give the account a lower one.",
+        ),
+        (
+            !blobs["osaka"].is_null() && blobs["osaka"] != blobs["prague"],
+            "the program follows `blobSchedule.osaka`, but geth 1.17.10 keeps Prague's schedule. If \
+             your node does that too, remove the field from a copy of the file.",
+        ),
+    ];
+    all.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| warning).collect()
+}
+
+/// geth takes a number, or a text with decimal or hexadecimal digits.
+fn roughly(number: &Value) -> f64 {
+    let Some(text) = number.as_str() else { return number.as_f64().unwrap_or(0.0) };
+    let radix = if text.to_lowercase().starts_with("0x") { 16 } else { 10 };
+    let digits = text.chars().filter_map(|digit| digit.to_digit(radix));
+    digits.fold(0.0, |high, digit| high * f64::from(radix) + f64::from(digit))
 }

@@ -67,6 +67,11 @@ pub fn make(options: &Options) -> Result<()> {
             options.program.display()
         );
     }
+    if let Some(file) = &options.genesis {
+        for warning in genesis::warnings(&genesis::parse(&read(file)?)?) {
+            eprintln!("Warning: {warning}");
+        }
+    }
     if options.allow_withdrawals {
         rules = evm::allow_withdrawals(&rules)?;
         eprintln!("Warning: with withdrawals, validators can create any amount of ether.");

@@ -49,7 +49,10 @@ fn judge(request: Request) -> Result<Value> {
     if request.allow_withdrawals {
         rules = json::allow_withdrawals(&rules)?;
     }
-    let Some(batch) = request.batch else { return Ok(json!({})) };
+    let Some(batch) = request.batch else {
+        let genesis = genesis::parse(request.genesis.as_bytes())?;
+        return Ok(json!({ "warnings": genesis::warnings(&genesis) }));
+    };
     let witness = json::witness(batch.witness.as_bytes())?;
     let parts = batch.parts.iter().map(|part| unhex(part)).collect::<Result<Vec<_>>>()?;
     let parts: Vec<_> = parts.iter().map(Vec::as_slice).collect();

@@ -2,16 +2,28 @@
 //! the dry run. So a completed witness must be enough for that trie, too.
 
 use anyhow::{Error, Result, ensure};
+use ethrex_common::types::Block;
 use ethrex_common::types::block_execution_witness::{
     GuestProgramState, RpcExecutionWitness, decode_witness_headers,
 };
+use ethrex_rlp::decode::RLPDecode;
 use ethrex_vm::{Evm, GuestProgramStateWrapper};
 use evm::crypto::Sp1Crypto;
+use statement::Frames;
 use std::sync::Arc;
 
 pub fn execute(rules: &[u8], frame: &[u8]) -> Result<()> {
-    let (block, lists) = evm::block::decode(frame).map_err(Error::msg)?;
-    let ancestors = decode_witness_headers(&lists[2])?;
+    let (_, lists) = evm::block::decode(frame).map_err(Error::msg)?;
+    let block = Block::decode(Frames(frame).bytes().map_err(Error::msg)?);
+    // Those programs refuse fees of more than 64 bits, whatever the witness has.
+    let (Ok(block), Ok(ancestors)) = (block, decode_witness_headers(&lists[2])) else {
+        return Ok(());
+    };
+    let base_fee = block.header.base_fee_per_gas.unwrap_or(0);
+    let mut tips = block.body.transactions.iter().filter_map(|it| it.max_priority_fee());
+    if tips.any(|tip| tip.checked_add(base_fee).is_none()) {
+        return Ok(());
+    }
     let [state, codes, headers] =
         lists.map(|list| list.iter().map(|it| it.to_vec().into()).collect());
     let config = serde_json::from_slice(rules)?;

@@ -2,19 +2,22 @@
 
 use crate::crypto::Sp1Crypto;
 use crate::state::{State, Witness};
+use crate::wide::{Block, Header};
+use crate::{fees, transactions};
+use ethrex_common::constants::MAX_RLP_BLOCK_SIZE;
 use ethrex_common::types::{
-    Block, BlockHeader, ChainConfig, ELASTICITY_MULTIPLIER, Fork, Transaction, validate_block_body,
+    BlockHeader, ChainConfig, ELASTICITY_MULTIPLIER, Fork, Transaction, validate_block_body,
 };
 use ethrex_common::validation::{
     validate_block_pre_execution, validate_gas_used, validate_receipts_root_and_logs_bloom,
     validate_requests_hash,
 };
-use ethrex_rlp::decode::RLPDecode;
+use ethrex_levm::EVMConfig;
 use ethrex_vm::Evm;
 use statement::{Frames, Hash};
 use std::sync::Arc;
 
-type Result<T> = core::result::Result<T, Box<dyn core::error::Error>>;
+pub(crate) type Result<T> = core::result::Result<T, Box<dyn core::error::Error>>;
 
 /// Returns the block's header if the block is valid after the one with this hash and state root.
 ///
@@ -27,18 +30,19 @@ pub fn execute(
     parent_root: Hash,
 ) -> statement::Result<BlockHeader> {
     let (block, witness) = decode(frame)?;
-    let refusal = |reason: &str| format!("EVM block {}: {reason}", block.header.number);
-    if block.header.parent_hash.0 != parent_hash {
+    let header = &block.narrow.header;
+    let refusal = |reason: &str| format!("EVM block {}: {reason}", header.number);
+    if header.parent_hash.0 != parent_hash {
         return Err(refusal("it does not follow the block before it"));
     }
     let (state, parent) = State::after(config, parent_hash.into(), &witness)
         .ok_or_else(|| refusal("its witness lacks the header of its parent"))?;
-    if parent.state_root.0 != parent_root {
+    if parent.narrow.state_root.0 != parent_root {
         return Err(refusal("its parent has another state root"));
     }
     let verdict = check(config, &block, &parent, &state).map_err(|error| error.to_string());
     state.unless_incomplete(verdict).map_err(|reason| refusal(&reason))?;
-    Ok(block.header)
+    Ok(block.narrow.header)
 }
 
 pub fn decode(frame: &[u8]) -> statement::Result<(Block, Witness<'_>)> {
@@ -49,28 +53,33 @@ pub fn decode(frame: &[u8]) -> statement::Result<(Block, Witness<'_>)> {
 }
 
 /// Executes the block. The result is void if `state` has lacked a part.
-pub fn check(
-    config: &ChainConfig,
-    block: &Block,
-    parent: &BlockHeader,
-    state: &State,
-) -> Result<()> {
-    let header = &block.header;
+pub fn check(config: &ChainConfig, block: &Block, parent: &Header, state: &State) -> Result<()> {
+    let header = &block.narrow.header;
+    let body = &block.narrow.body;
     // Later forks add parts to a block that nothing below checks, such as its access list.
     let known = (Fork::Cancun..Fork::Amsterdam).contains(&config.get_fork(header.timestamp));
     require(known, "the program knows only the forks from Cancun to Osaka")?;
     require(header.gas_limit < 1 << 63, "its gas limit is 2^63 or more")?;
-    let signed = block.body.transactions.iter().all(is_ethereums);
+    let signed = body.transactions.iter().all(is_ethereums);
     require(signed, "it has a type of transaction that Ethereum does not have")?;
-    validate_block_body(header, &block.body, &Sp1Crypto)?;
-    validate_block_pre_execution(block, parent, config, ELASTICITY_MULTIPLIER)?;
+    validate_block_body(header, body, &Sp1Crypto)?;
+    let rules = EVMConfig::new_from_chain_config(config, header);
+    let fits = rules.fork < Fork::Osaka || block.size as u64 <= MAX_RLP_BLOCK_SIZE;
+    require(fits, "it has more bytes than Osaka allows")?;
+    // ethrex sees prices of 0 in both headers, and those follow each other after an idle parent.
+    let idle = BlockHeader { gas_used: 0, blob_gas_used: Some(0), ..parent.narrow.clone() };
+    validate_block_pre_execution(&block.narrow, &idle, config, ELASTICITY_MULTIPLIER)?;
+    fees::check(&block.prices, parent, &rules)?;
 
     let mut evm = Evm::new_for_l1(state.clone(), Arc::new(Sp1Crypto));
-    let (result, _) = evm.execute_block(block)?;
+    evm.apply_system_calls(header)?;
+    let receipts = transactions::execute(&mut evm, block, rules, config.chain_id)?;
+    evm.process_withdrawals(body.withdrawals.as_deref().unwrap_or_default())?;
+    let requests = evm.extract_requests(&receipts, header)?;
     let root = state.root_after(&evm.get_state_transitions()?)?;
-    validate_gas_used(result.block_gas_used, header)?;
-    validate_receipts_root_and_logs_bloom(header, &result.receipts, &Sp1Crypto)?;
-    validate_requests_hash(header, config, &result.requests)?;
+    validate_gas_used(receipts.last().map_or(0, |last| last.cumulative_gas_used), header)?;
+    validate_receipts_root_and_logs_bloom(header, &receipts, &Sp1Crypto)?;
+    validate_requests_hash(header, config, &requests)?;
     require(root == header.state_root.0, "it leads to another state root")
 }
 
@@ -87,6 +96,6 @@ fn is_ethereums(transaction: &Transaction) -> bool {
     )
 }
 
-fn require(condition: bool, reason: &str) -> Result<()> {
+pub(crate) fn require(condition: bool, reason: &str) -> Result<()> {
     if condition { Ok(()) } else { Err(reason.into()) }
 }

@@ -4,7 +4,10 @@
 pub mod block;
 mod bls12_381;
 pub mod crypto;
+mod fees;
 pub mod state;
+mod transactions;
+pub mod wide;
 
 use ethrex_common::constants::EMPTY_WITHDRAWALS_HASH;
 use ethrex_common::types::ChainConfig;

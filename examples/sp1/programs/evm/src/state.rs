@@ -1,10 +1,9 @@
 //! The state before one block, as ethrex reads it from the witness.
 
 use crate::crypto::Sp1Crypto;
+use crate::wide::{self, Header};
 use ethrex_common::constants::EMPTY_KECCAK_HASH;
-use ethrex_common::types::{
-    AccountState, AccountUpdate, BlockHeader, ChainConfig, Code, CodeMetadata,
-};
+use ethrex_common::types::{AccountState, AccountUpdate, ChainConfig, Code, CodeMetadata};
 use ethrex_common::{Address, H256, U256};
 use ethrex_crypto::Crypto;
 use ethrex_rlp::{decode::RLPDecode, encode::RLPEncode};
@@ -35,22 +34,18 @@ struct Known {
 
 impl State {
     /// The state after this block, and the block's header. Nothing if the witness lacks the header.
-    pub fn after(
-        config: &ChainConfig,
-        hash: H256,
-        witness: &Witness,
-    ) -> Option<(Self, BlockHeader)> {
+    pub fn after(config: &ChainConfig, hash: H256, witness: &Witness) -> Option<(Self, Header)> {
         let [nodes, codes, headers] = witness.each_ref().map(|list| Parts::new(list, keccak256));
-        let parent: BlockHeader = decode(&headers.get(&hash.0)?).ok()?;
+        let parent = Header::decode(&headers.get(&hash.0)?).ok()?;
         let known = Known {
             config: *config,
             nodes,
             codes,
             headers,
-            root: parent.state_root,
+            root: parent.narrow.state_root,
             accounts: BTreeMap::new(),
-            parent_number: parent.number,
-            hashes: vec![hash, parent.parent_hash],
+            parent_number: parent.narrow.number,
+            hashes: vec![hash, parent.narrow.parent_hash],
         };
         Some((Self(Arc::new(Mutex::new(known))), parent))
     }
@@ -108,7 +103,7 @@ impl Known {
             let Some(header) = self.headers.get(&self.hashes[oldest].0) else {
                 return Ok(H256::zero());
             };
-            self.hashes.push(decode::<BlockHeader>(&header)?.parent_hash);
+            self.hashes.push(wide::parent_hash(&header).map_err(|error| error.to_string())?);
         }
         Ok(self.hashes[age as usize])
     }

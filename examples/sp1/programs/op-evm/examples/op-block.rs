@@ -2,9 +2,8 @@
 //! attributes, so it must never prove a rollup.
 #![no_main]
 
-use alloy_consensus::Header;
 use op_evm::block::{Attributes, Chain, build};
-use op_evm::{hash_parts, state::State};
+use op_evm::{hash_parts, state::State, wide::Header};
 use statement::{Block, Frames, Outcome, Result, Vm, ensure};
 
 /// The rules have frames with the chain's id and the fork's name. A recording has only the block's
@@ -16,7 +15,7 @@ fn range(batch: &Block, _: &mut dyn Vm) -> Result<Outcome> {
     let fork = String::from_utf8_lossy(rules.bytes()?).parse().or(Err("the fork is unknown"))?;
     let mut witness = Frames(batch.witness);
     let gas = u64::from_be_bytes(witness.array()?);
-    let parent: Header = alloy_rlp::decode_exact(witness.bytes()?).or(Err("no header"))?;
+    let parent = Header::decode(witness.bytes()?)?;
     let attributes = Attributes {
         timestamp: u64::from_be_bytes(witness.array()?),
         randao: witness.array::<32>()?.into(),
@@ -28,13 +27,8 @@ fn range(batch: &Block, _: &mut dyn Vm) -> Result<Outcome> {
     let parts = hash_parts(&witness.rest()?);
     let built = build(&Chain { id, fork }, &parent, attributes, &mut State::after(&parent, &parts));
     let header = parts.unless_incomplete(built)?;
-    ensure!(header.gas_used == gas, "the block has {} gas", header.gas_used);
-    Ok(Outcome {
-        state_root: [0; 32],
-        transactions_root: header.hash_slow().0,
-        inbox: [0; 32],
-        gas: 0,
-    })
+    ensure!(header.narrow.gas_used == gas, "the block has {} gas", header.narrow.gas_used);
+    Ok(Outcome { state_root: [0; 32], transactions_root: header.hash.0, inbox: [0; 32], gas: 0 })
 }
 
 guest::program!(range);

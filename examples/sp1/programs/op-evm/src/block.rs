@@ -1,19 +1,17 @@
 //! Executes one block with Optimism's own executor, and computes its header.
 
-use crate::{list_root, state::State, text};
+use crate::transaction::{self, TruePrices};
+use crate::{list_root, state::State, text, wide::Header};
+use alloy_consensus::EMPTY_ROOT_HASH;
 use alloy_consensus::proofs::calculate_receipt_root;
-use alloy_consensus::transaction::SignerRecoverable;
-use alloy_consensus::{EMPTY_ROOT_HASH, Header};
-use alloy_eips::eip1559::{BaseFeeParams, calc_next_block_base_fee};
-use alloy_eips::{Decodable2718, Encodable2718, eip7685::EMPTY_REQUESTS_HASH};
-use alloy_evm::{EvmFactory, block::BlockExecutor};
+use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
+use alloy_evm::{Evm, EvmFactory, block::BlockExecutor};
 use alloy_op_evm::block::OpAlloyReceiptBuilder;
 use alloy_op_evm::{
     OpBlockExecutionCtx, OpBlockExecutor, OpEvmFactory, OpTx, evm_env_for_op_block,
 };
 use alloy_op_hardforks::{ForkCondition, OpChainHardforks, OpHardfork};
-use alloy_primitives::{Address, B256, address, logs_bloom};
-use op_alloy_consensus::OpTxEnvelope;
+use alloy_primitives::{Address, B256, U256, U512, address, logs_bloom};
 use revm::database::states::bundle_state::BundleRetention;
 use statement::{Result, ensure};
 
@@ -43,38 +41,38 @@ pub fn build(
     block: Attributes,
     state: &mut State,
 ) -> Result<Header> {
-    let mut header = Header {
+    let base_fee = base_fee_after(parent)?;
+    let mut header = alloy_consensus::Header {
         parent_hash: state.newest_hash(),
-        number: parent.number + 1,
+        number: parent.narrow.number + 1,
         timestamp: block.timestamp,
         beneficiary: FEE_VAULT,
         transactions_root: list_root(&block.transactions),
         gas_limit: block.gas_limit,
         extra_data: block.extra_data.into(),
         mix_hash: block.randao,
-        base_fee_per_gas: Some(base_fee_after(parent)),
+        base_fee_per_gas: Some(base_fee.saturating_to()),
         excess_blob_gas: Some(0),
         parent_beacon_block_root: Some(block.beacon_root),
         withdrawals_root: Some(EMPTY_ROOT_HASH),
-        ..Header::default()
+        ..Default::default()
     };
     let forks = forks_up_to(chain.fork);
     let mut cache =
         revm::database::State::builder().with_database(&mut *state).with_bundle_update().build();
     let environment = evm_env_for_op_block(&header, &forks, chain.id);
-    let evm = OpEvmFactory::<OpTx>::default().create_evm(&mut cache, environment);
+    let factory = OpEvmFactory::<OpTx>::default();
+    let mut evm = factory.create_evm_with_inspector(&mut cache, environment, TruePrices::default());
+    evm.set_inspector_enabled(false);
     let context = OpBlockExecutionCtx {
         parent_hash: header.parent_hash,
         parent_beacon_block_root: header.parent_beacon_block_root,
         extra_data: header.extra_data.clone(),
     };
-    let mut executor = OpBlockExecutor::new(evm, context, &forks, OpAlloyReceiptBuilder::default());
+    let mut executor = OpBlockExecutor::new(evm, context, forks, OpAlloyReceiptBuilder::default());
     executor.apply_pre_execution_changes().map_err(text)?;
     for bytes in &block.transactions {
-        let transaction = OpTxEnvelope::decode_2718_exact(bytes).map_err(text)?;
-        ensure!(transaction.encoded_2718() == *bytes, "a transaction has an unusual encoding");
-        let signed = transaction.try_into_recovered().or(Err("a signature is invalid"))?;
-        executor.execute_transaction(&signed).map_err(text)?;
+        transaction::execute(&mut executor, bytes, base_fee)?;
     }
     let result = executor.apply_post_execution_changes().map_err(text)?;
     cache.merge_transitions(BundleRetention::PlainState);
@@ -90,10 +88,11 @@ pub fn build(
         // A witness need not have the message passer's account, unless the block has changed it.
         header.withdrawals_root = match changes.state.contains_key(&MESSAGE_PASSER) {
             true => Some(state.storage_root(MESSAGE_PASSER)?),
-            false => parent.withdrawals_root,
+            false => parent.narrow.withdrawals_root,
         };
     }
-    state.append(header.hash_slow());
+    let header = Header::seal(header, base_fee)?;
+    state.append(header.hash);
     Ok(header)
 }
 
@@ -106,14 +105,20 @@ fn forks_up_to(last: OpHardfork) -> OpChainHardforks {
 }
 
 /// The extra data have a version, the denominator, the elasticity and, since Jovian, the lowest fee.
-fn base_fee_after(parent: &Header) -> u64 {
+fn base_fee_after(Header { narrow: parent, base_fee, .. }: &Header) -> Result<U256> {
     let number = |bytes| {
         let bytes: &[u8] = parent.extra_data.get(bytes).unwrap_or_default();
         bytes.iter().fold(0, |high, &byte| high << 8 | u64::from(byte))
     };
-    let market = BaseFeeParams::new(number(1..5).into(), number(5..9).into());
+    let (denominator, elasticity, lowest) = (number(1..5), number(5..9), number(9..17));
+    let target = parent.gas_limit.checked_div(elasticity).unwrap_or(0);
+    ensure!(target > 0 && denominator > 0, "its parent's parameters of EIP-1559 divide by 0");
     // Since Jovian, the field of the blobs has the size of the block's data, counted as gas.
     let used = parent.gas_used.max(parent.blob_gas_used.unwrap_or(0));
-    let before = parent.base_fee_per_gas.unwrap_or(0);
-    calc_next_block_base_fee(used, parent.gas_limit, before, market).max(number(9..17))
+    let before = U512::from(*base_fee);
+    let divisor = U512::from(target) * U512::from(denominator);
+    let change = before * U512::from(used.abs_diff(target)) / divisor;
+    let after = if used > target { before + change.max(U512::ONE) } else { before - change };
+    ensure!(after.bit_len() <= 256, "its base fee exceeds 256 bits");
+    Ok(after.max(U512::from(lowest)).to())
 }

@@ -4,6 +4,7 @@
 use crate::block::Attributes;
 use crate::l1::{L1Header, bytes_argument};
 use crate::settings::{L1Info, Settings};
+use crate::wide::encode_deposit;
 use crate::{Rules, list_root};
 use alloy_consensus::Header;
 use alloy_eips::{Decodable2718, Encodable2718, eip4844::fake_exponential};
@@ -73,15 +74,14 @@ impl Epoch {
             "a transaction is neither signed nor from L1"
         );
 
-        deposits.insert(0, self.first_transaction(rules)?);
-        let deposits = deposits.iter().map(TxDeposit::encoded_2718);
+        deposits.insert(0, self.first_transaction(rules)?.encoded_2718());
         Ok(Attributes {
             timestamp,
             randao: self.origin.randao,
             beacon_root: self.origin.beacon_root,
             gas_limit: self.settings.gas_limit,
             extra_data: self.settings.extra_data(),
-            transactions: deposits.chain(signed.iter().map(|it| it.to_vec())).collect(),
+            transactions: deposits.into_iter().chain(signed.iter().map(|it| it.to_vec())).collect(),
         })
     }
 
@@ -101,7 +101,7 @@ impl Epoch {
     }
 
     /// Follows the origin's changes of settings, and returns its deposits.
-    fn read_receipts(&mut self, rules: &Rules, receipts: &[&[u8]]) -> Result<Vec<TxDeposit>> {
+    fn read_receipts(&mut self, rules: &Rules, receipts: &[&[u8]]) -> Result<Vec<Vec<u8>>> {
         let mut deposits = Vec::new();
         for (index, log) in self.origin.logs(receipts, &[rules.portal, rules.system_config])? {
             if log.address == rules.system_config {
@@ -121,20 +121,21 @@ fn is_signed(transaction: &[u8]) -> bool {
     matches!(transaction, [1 | 2 | 4 | 0xc0.., ..])
 }
 
-fn deposit(source_hash: B256, log: &Log) -> Option<TxDeposit> {
+fn deposit(source_hash: B256, log: &Log) -> Option<Vec<u8>> {
     let [_, from, to, B256::ZERO] = *log.topics() else { return None };
     let (mint, rest) = bytes_argument(log)?.split_first_chunk::<32>()?;
     let (value, rest) = rest.split_first_chunk::<32>()?;
     let (gas_limit, rest) = rest.split_first_chunk()?;
     let (creates, input) = rest.split_first()?;
-    Some(TxDeposit {
+    let without_mint = TxDeposit {
         source_hash,
         from: Address::from_word(from),
         to: if *creates == 0 { Address::from_word(to).into() } else { TxKind::Create },
-        mint: U256::from_be_bytes(*mint).try_into().ok()?,
+        mint: 0,
         value: U256::from_be_bytes(*value),
         gas_limit: u64::from_be_bytes(*gas_limit),
         is_system_transaction: false,
         input: input.to_vec().into(),
-    })
+    };
+    encode_deposit(&without_mint, U256::from_be_bytes(*mint)).ok()
 }

@@ -1,8 +1,8 @@
 //! L1's headers and receipts. They are read by position, so a new field or type changes nothing.
 
-use crate::{list_root, text};
+use crate::list_root;
+use crate::rlp::{decode, items};
 use alloy_primitives::{Address, B256, Log, U256, keccak256};
-use alloy_rlp::PayloadView;
 use statement::{Result, ensure};
 
 pub struct L1Header {
@@ -68,15 +68,4 @@ pub fn bytes_argument(log: &Log) -> Option<&[u8]> {
     let is_usual =
         *offset == B256::with_last_byte(32) && padded.len() == content.len().next_multiple_of(32);
     is_usual.then_some(content)
-}
-
-fn items(mut list: &[u8]) -> Result<Vec<&[u8]>> {
-    match alloy_rlp::Header::decode_raw(&mut list).map_err(text)? {
-        PayloadView::List(items) => Ok(items),
-        PayloadView::String(_) => Err("L1's data have a string in the place of a list".into()),
-    }
-}
-
-fn decode<T: alloy_rlp::Decodable>(item: &[u8]) -> Result<T> {
-    alloy_rlp::decode_exact(item).map_err(|error| format!("L1's data cannot be decoded: {error}"))
 }

@@ -8,16 +8,20 @@ pub mod block;
 pub mod crypto;
 mod epoch;
 mod l1;
+mod rlp;
 mod settings;
 pub mod state;
+mod transaction;
+pub mod wide;
 
-use alloy_consensus::{Header, proofs::ordered_trie_root_with_encoder};
+use alloy_consensus::proofs::ordered_trie_root_with_encoder;
 use alloy_op_hardforks::OpHardfork;
 use alloy_primitives::{Address, B256, keccak256};
 use block::Chain;
 use epoch::Epoch;
 use state::State;
 use statement::{Block, Frames, Outcome, Result, ensure};
+use wide::Header;
 use witness::Parts;
 
 /// The first block of a fork has upgrade transactions, so each fork needs a program of its own.
@@ -56,8 +60,8 @@ impl<'a> Witness<'a> {
     pub fn read(bytes: &'a [u8]) -> Result<Self> {
         let mut frames = Frames(bytes);
         Ok(Self {
-            parent: alloy_rlp::decode_exact(frames.bytes()?)
-                .map_err(|error| format!("the parent's header cannot be decoded: {error}"))?,
+            parent: Header::decode(frames.bytes()?)
+                .map_err(|error| format!("the parent's header: {error}"))?,
             parent_transactions: frames.list()?,
             parent_origin: frames.bytes()?,
             blocks: frames.list()?,
@@ -70,7 +74,7 @@ impl<'a> Witness<'a> {
 pub fn range(batch: &Block) -> Result<Outcome> {
     let witness = Witness::read(batch.witness)?;
     // A batch's `transactionsRoot` is the hash of its last block.
-    let parent = (witness.parent.hash_slow(), witness.parent.state_root);
+    let parent = (witness.parent.hash, witness.parent.narrow.state_root);
     let known = (batch.parent.transactions_root.into(), batch.parent.state_root.into());
     ensure!(parent == known, "the batch has another parent");
     let parts = hash_parts(&witness.parts);
@@ -87,7 +91,7 @@ pub fn follow(rules: &[u8], witness: &Witness, parts: &Parts) -> Result<Outcome>
         .map_err(|error| format!("the rules are not those of an OP Stack chain: {error}"))?;
     let chain = Chain { id: rules.chain_id, fork: FORK };
     let mut head = witness.parent.clone();
-    let mut epoch = Epoch::of(&head, &witness.parent_transactions, witness.parent_origin)?;
+    let mut epoch = Epoch::of(&head.narrow, &witness.parent_transactions, witness.parent_origin)?;
     let mut state = State::after(&head, parts);
 
     ensure!(!witness.blocks.is_empty(), "the batch has no block");
@@ -96,10 +100,10 @@ pub fn follow(rules: &[u8], witness: &Witness, parts: &Parts) -> Result<Outcome>
         let mut frame = Frames(frame);
         let (signed, l1_block) = (frame.list()?, frame.list()?);
         head = epoch
-            .advance(&rules, &head, &l1_block, &signed)
+            .advance(&rules, &head.narrow, &l1_block, &signed)
             .and_then(|attributes| block::build(&chain, &head, attributes, &mut state))
-            .map_err(|reason| format!("block {}: {reason}", head.number + 1))?;
-        gas = gas.checked_add(head.gas_used).ok_or("the gas exceeds 64 bits")?;
+            .map_err(|reason| format!("block {}: {reason}", head.narrow.number + 1))?;
+        gas = gas.checked_add(head.narrow.gas_used).ok_or("the gas exceeds 64 bits")?;
     }
 
     // The portal's game compares `inbox` with L1. That vouches for every origin so far.
@@ -107,7 +111,7 @@ pub fn follow(rules: &[u8], witness: &Witness, parts: &Parts) -> Result<Outcome>
     for header in &witness.to_inbox {
         inbox = inbox.child(header)?;
     }
-    let (state_root, transactions_root) = (head.state_root.0, head.hash_slow().0);
+    let (state_root, transactions_root) = (head.narrow.state_root.0, head.hash.0);
     Ok(Outcome { state_root, transactions_root, inbox: inbox.hash.0, gas })
 }
 

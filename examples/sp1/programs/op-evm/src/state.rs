@@ -2,7 +2,8 @@
 //! needs only parts of the state before the batch, and each of them once.
 
 use crate::text;
-use alloy_consensus::{Header, TrieAccount};
+use crate::wide::Header;
+use alloy_consensus::TrieAccount;
 use alloy_primitives::map::{AddressMap, B256Map};
 use alloy_primitives::{Address, B256, KECCAK256_EMPTY, U256, keccak256};
 use revm::database::{BundleAccount, BundleState};
@@ -27,11 +28,11 @@ impl<'a> State<'a> {
     pub fn after(block: &Header, parts: &'a Parts) -> Self {
         Self {
             parts,
-            accounts: SparseTrie::new(block.state_root.0),
+            accounts: SparseTrie::new(block.narrow.state_root.0),
             storage: AddressMap::default(),
             code: B256Map::from_iter([(KECCAK256_EMPTY, Bytecode::default())]),
-            newest_number: block.number,
-            hashes: [block.hash_slow(), block.parent_hash].into(),
+            newest_number: block.narrow.number,
+            hashes: [block.hash, block.narrow.parent_hash].into(),
         }
     }
 
@@ -134,9 +135,8 @@ impl Database for State<'_> {
             let Some(oldest) = self.parts.get(&self.hashes[known - 1].0) else {
                 return Ok(B256::ZERO);
             };
-            let oldest: Header =
-                alloy_rlp::decode_exact(oldest).map_err(text).map_err(Unreadable)?;
-            self.hashes.push_back(oldest.parent_hash);
+            let oldest = Header::decode(&oldest).map_err(Unreadable)?;
+            self.hashes.push_back(oldest.narrow.parent_hash);
         }
         Ok(self.hashes[age])
     }
