@@ -9,11 +9,15 @@ const opcodes = {
   BALANCE: 0x31,
   CALLER: 0x33,
   CALLDATALOAD: 0x35,
+  GASPRICE: 0x3a,
   EXTCODESIZE: 0x3b,
   EXTCODECOPY: 0x3c,
   EXTCODEHASH: 0x3f,
   BLOCKHASH: 0x40,
+  COINBASE: 0x41,
   NUMBER: 0x43,
+  BASEFEE: 0x48,
+  BLOBBASEFEE: 0x4a,
   POP: 0x50,
   MSTORE: 0x52,
   SLOAD: 0x54,
@@ -39,7 +43,7 @@ const push = (value) => {
 }
 
 /** Each word is an opcode's name, or a value to push. */
-const assemble = (...words) => concat(words.flat(Infinity).map((word) => word in opcodes ? toHex(opcodes[word], { size: 1 }) : push(word)))
+export const assemble = (...words) => concat(words.flat(Infinity).map((word) => word in opcodes ? toHex(opcodes[word], { size: 1 }) : push(word)))
 
 const addressOf = (number) => toHex(number, { size: 20 })
 const first = [0, "CALLDATALOAD"]

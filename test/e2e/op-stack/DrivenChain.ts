@@ -47,8 +47,8 @@ export const startDrivenChain = Effect.fnUntraced(function*(alloc, urls = undefi
   yield* mineL1(blockSeconds)
 
   /**
-   * Makes a block with these transactions, or with none if its origin is too old. The block takes the next origin once
-   * that is old enough. Its batch is in a new L1 block, which comes `l1Seconds` after the last one.
+   * Makes a block with these transactions, which may be signed, or with none if its origin is too old. The block takes
+   * the next origin once that is old enough. Its batch is in a new L1 block, which comes `l1Seconds` after the last one.
    */
   const makeBlock = Effect.fnUntraced(function*(transactions, l1Seconds = blockSeconds, sender = batcher.account) {
     const parent = yield* wait(l2.getBlock())
@@ -57,6 +57,7 @@ export const startDrivenChain = Effect.fnUntraced(function*(alloc, urls = undefi
     if (next.timestamp <= time) origin = next
     const first = yield* wait(l2.getTransactionCount(l2.account))
     const sign = (transaction, i) => {
+      if (typeof transaction === "string") return Effect.succeed(transaction)
       const terms = { chainId: l2.chain.id, nonce: first + i, gas: 1_000_000n, ...transaction.gasPrice ? {} : fees }
       return wait(l2.account.signTransaction({ ...terms, ...transaction }))
     }

@@ -3,11 +3,14 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { fromRlp, keccak256, pad, parseEther, slice, toHex, toRlp } from "viem"
+import { isDeepStrictEqual } from "node:util"
+import { fromRlp, keccak256, pad, parseEther, size, slice, toHex, toRlp } from "viem"
 import { frames } from "../../../examples/op-stack/encoding.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { hasGo } from "../../support/go.ts"
 import { hasRust } from "../../support/rust.ts"
+import { recorder, usualTerms } from "../evm/limits.ts"
+import { signed as sign } from "../evm/signing.ts"
 import { blockSeconds, maxDrift, startDrivenChain } from "./DrivenChain.ts"
 import { sourceAt, startJudge, witnessOf } from "./judge.ts"
 import { headerAt, wait, withField } from "./tools.ts"
@@ -38,7 +41,13 @@ const encode = ({ blocks, origin, parent, parts, toInbox, transactions }) => {
   return frames([parent, transactions, origin, blocks.map(({ l1, signed }) => [signed, l1]), toInbox, ...parts])
 }
 
-test(`accepts 500 random blocks, one by one and in batches (seed ${seed})`, function*() {
+const describe = ({ baseFeePerGas, limit, transactions }) => {
+  const deposits = transactions.slice(1).filter(({ typeHex }) => typeHex === "0x7e")
+  const listed = deposits.map(({ input, mint = 0n }) => `${size(input)} bytes and ${mint} wei`)
+  return `${limit}, base fee ${baseFeePerGas}, deposits [${listed.join(", ")}]`
+}
+
+test(`agrees with op-geth on 500 random blocks with all limits, one by one and in batches (seed ${seed})`, function*() {
   const random = seededRandom(seed, "op-evm")
   const chain = yield* startDrivenChain(alloc)
   const [, ...blocks] = yield* makeRandomBlocks(chain, random, 501)
@@ -46,18 +55,34 @@ test(`accepts 500 random blocks, one by one and in batches (seed ${seed})`, func
   const source = yield* sourceAt(chain.urls)
   const judge = yield* startJudge
 
+  const differences = []
+
   /** Returns how many parts the witness has lacked. */
   const expectAccepted = Effect.fnUntraced(function*(from, to, change = (witness) => witness) {
     const { answer, lacked } = yield* judge.prove(chain.files, source, from, change(yield* witnessOf(source, from, to)))
     const { hash, inbox, stateRoot } = yield* source.block(to)
     const gas = blocks.slice(from - 2, to - 1).reduce((sum, { gasUsed }) => sum + Number(gasUsed), 0)
-    assert.deepStrictEqual(answer, { hash, stateRoot, inbox, gas }, `blocks ${from} to ${to}`)
+    if (!isDeepStrictEqual(answer, { hash, stateRoot, inbox, gas })) {
+      differences.push(`blocks ${from} to ${to}, ${describe(blocks[to - 2])}: ${answer.invalid ?? "another result"}`)
+    }
     return lacked.length
   })
   const lacked = yield* Effect.forEach(blocks, ({ number }) => expectAccepted(Number(number), Number(number)))
+
+  // op-node replaces a block with an invalid transaction by one with only its deposits.
+  const refused = blocks.filter(({ signed, transactions }) => signed.length > 0 && transactions.at(-1).typeHex === "0x7e")
+  for (const { limit, number, signed } of refused) {
+    const witness = decode(yield* witnessOf(source, Number(number), Number(number)))
+    witness.blocks[0].signed = signed
+    const { answer } = yield* judge.prove(chain.files, source, Number(number), encode(witness))
+    if (answer.invalid === undefined) differences.push(`block ${number}, ${limit}: only op-geth refuses it`)
+  }
+  assert.deepStrictEqual(differences, [])
+
   for (let from = 2, to; from <= 501; from = to + 1) yield* expectAccepted(from, to = Math.min(from + random.integer(60), 501))
   // The dry run finds every kind of part, not only those that this op-geth leaves out.
   yield* expectAccepted(300, 309, (witness) => encode({ ...decode(witness), parts: [] }))
+  assert.deepStrictEqual(differences, [])
 
   const deposits = blocks.flatMap(({ transactions }) => transactions.slice(1).filter(({ typeHex }) => typeHex === "0x7e"))
   const receipts = yield* Effect.forEach(deposits, ({ hash }) => wait(chain.l2.getTransactionReceipt({ hash })))
@@ -70,6 +95,12 @@ test(`accepts 500 random blocks, one by one and in batches (seed ${seed})`, func
     depositsThatCreate: receipts.filter(({ contractAddress, status }) => contractAddress && status === "success").length,
     depositsThatFail: receipts.filter(({ status }) => status === "reverted").length,
     depositsThatOverdraw: deposits.filter(({ value }) => value === parseEther("1000")).length,
+    depositsWithTooMuchInitCode: deposits.filter(({ input, to }) => to === null && size(input) > 49_152).length,
+    wideMints: deposits.filter(({ mint }) => mint >= 2n ** 128n).length,
+    widePrices: blocks.flatMap(({ transactions }) => transactions).filter(({ gasPrice }) => gasPrice >= 2n ** 128n).length,
+    wideBaseFees: blocks.filter(({ baseFeePerGas }) => baseFeePerGas >= 2n ** 64n).length,
+    validAtLimits: blocks.filter(({ signed }) => signed.length > 0).length - refused.length,
+    invalidAtLimits: refused.length,
     beyondTheDrift: blocks.filter(({ origin, timestamp }) => timestamp - origin.timestamp > maxDrift).length,
     withdrawalRoots: kinds(({ withdrawalsRoot }) => withdrawalsRoot),
     gasLimits: kinds(({ gasLimit }) => gasLimit),
@@ -83,8 +114,7 @@ test(`accepts 500 random blocks, one by one and in batches (seed ${seed})`, func
   }
   console.log(seen)
   for (const [name, count] of Object.entries(seen)) assert.isAbove(count, 0, name)
-  // op-node replaces a block with an invalid transaction by an empty one.
-  for (const { signed, transactions } of blocks) assert.includeMembers(transactions.map(({ hash }) => hash), signed.map((it) => keccak256(it)))
+  assert.isAbove(seen.validAtLimits, seen.invalidAtLimits)
 
   const [{ bpo1Time }, [{ number: height }]] = [chain.files.l1, blocks.filter(({ origin }) => origin.timestamp > chain.files.l1.bpo1Time)]
   const later = { ...chain.files, l1: { ...chain.files.l1, bpo1Time: 2 * bpo1Time } }
@@ -128,6 +158,10 @@ test("refuses each false input for its own reason", function*() {
   const [ofOtherChain, overdrawn] = yield* Effect.forEach([{ chainId: 1 }, { value: 10n ** 30n }], (change) => {
     return wait(chain.l2.account.signTransaction({ ...terms, ...change }))
   })
+  const wide = { ...usualTerms({ baseFee: 0n, chainId: chain.l2.chain.id, nonce: 0 }), to: recorder, maxFeePerGas: 2n ** 128n }
+  const signWide = (change) => wait(sign({ ...wide, ...change }))
+  const [widely, tooWidely, free] = yield* Effect.forEach([{}, { maxFeePerGas: 2n ** 190n }, { maxFeePerGas: 0n, maxPriorityFeePerGas: 0n }], signWide)
+  const withCap = (bytes, cap) => `0x02${toRlp(fromRlp(slice(bytes, 1)).with(3, cap)).slice(2)}`
   const lies = [
     ["another parent", (all) => all.parent = withField(all.parent, 3, keccak256("0x"))],
     ["the parent has other transactions", (all) => all.transactions[0] = `${all.transactions[0].slice(0, -6)}ffffff`],
@@ -141,6 +175,18 @@ test("refuses each false input for its own reason", function*() {
     ["a signature is invalid", (_, { signed }) => withSignature(signed, (odd, r, s) => [odd === "0x" ? "0x01" : "0x", r, toHex(order - BigInt(s))])],
     ["invalid chain ID", (_, { signed }) => signed[0] = ofOtherChain],
     ["lack of funds", (_, { signed }) => signed[0] = overdrawn],
+    ["lack of funds", (_, { signed }) => signed[0] = tooWidely],
+    // Another fee cap under the same signature has another sender, who has nothing.
+    ["lack of funds", (_, { signed }) => signed[0] = withCap(widely, toHex(2n ** 135n))],
+    ["lack of funds", (_, { signed }) => signed[0] = withCap(free, toHex(2n ** 135n))],
+    ["nonce 0 too low", (_, { signed }) => signed.push(widely, widely)],
+    ["cannot be decoded", (_, { signed }) => signed[0] = withCap(widely, toHex(2n ** 128n, { size: 18 }))],
+    ["cannot be decoded", (_, { signed }) => signed[0] = `${widely}00`],
+    ["a signature is invalid", (_, { signed }) => {
+      signed[0] = widely
+      withSignature(signed, (odd, r, s) => [odd === "0x" ? "0x01" : "0x", r, toHex(order - BigInt(s))])
+    }],
+    ["another parent", (all) => all.parent = withField(all.parent, 15, toHex(2n ** 71n))],
     ["other receipts", (_, first) => first.l1 = first.l1.map(larger)],
     ["other receipts", (_, first) => first.l1 = first.l1.filter((receipt) => !receipt.includes(word))],
     ["other receipts", (_, { l1 }) => l1.push(l1.find((receipt) => receipt.includes(word)))],

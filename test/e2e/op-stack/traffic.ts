@@ -1,8 +1,10 @@
-/** Seeded traffic of an OP Stack chain: deposits, settings, all types of transactions, and an L1 that stalls. */
+/** Seeded traffic of an OP Stack chain: deposits, settings, all types of transactions, their limits, and an L1 that stalls. */
 import { Effect } from "effect"
 import { encodeFunctionData, pad, parseAbi, parseEther, toHex, zeroAddress } from "viem"
 import { chainConfig } from "viem/op-stack"
 import { l1Account } from "../../../src/devnet/Chain.ts"
+import { drawLimits, executionLimits, filled, jovianLimits, limitAccounts, nextBlock, recorder, rich, signedLimits, usualTerms } from "../evm/limits.ts"
+import { signed } from "../evm/signing.ts"
 import { genesisAccounts, randomTransaction } from "../evm/transactions.ts"
 import { precompileCalls } from "../sp1/precompiles.ts"
 import { blockSeconds, maxDrift } from "./DrivenChain.ts"
@@ -12,7 +14,7 @@ import { wait } from "./tools.ts"
 const bystanders = 1_000
 const user = l1Account(6).account
 export const depositor = l1Account(5).account
-export const alloc = { ...genesisAccounts(bystanders), [user.address]: { balance: toHex(parseEther("1000000")) } }
+export const alloc = { ...genesisAccounts(bystanders), ...limitAccounts, [user.address]: { balance: toHex(parseEther("1000000")) } }
 
 const passerAbi = parseAbi(["function initiateWithdrawal(address, uint256, bytes) payable"])
 
@@ -29,7 +31,36 @@ export const withdrawal = (to, value) => ({
   value
 })
 
-/** Returns the blocks. L1 stalls once, within the first 200. */
+const depositLimits = {
+  ...executionLimits,
+  "data of 120,000 bytes": (step) => ({ to: recorder, data: filled(120_000n + step), gas: 2_000_000n }),
+  "gas of all deposits": (step) => ({ to: recorder, gas: 20_000_000n + step }),
+  "mint of 2^64": (step) => ({ to: recorder, mint: 2n ** 64n + step }),
+  "mint of 2^128": (step) => ({ to: recorder, mint: 2n ** 128n + step }),
+  "mint of 2^128 that fails": (step) => ({ data: "0xfe", mint: 2n ** 128n + step }),
+  "value of 2^256 - 2": (step) => ({ to: recorder, mint: 1n, value: 2n ** 256n - 2n + step })
+}
+
+/** The highest number of this many bits, and for the other steps the two below it. SystemConfig takes no wider one. */
+const top = (bits, step) => 2n ** BigInt(bits) - 2n + step
+
+const settingLimits = {
+  "lowest gas limit": (step) => ({ setGasLimit: [21_000_000n + step] }),
+  "highest gas limit": (step) => ({ setGasLimit: [500_000_000n + step] }),
+  "lowest denominator": (step) => ({ setEIP1559Params: [1n + step, 1] }),
+  "highest denominator, and a target of 1 gas": (step) => ({ setEIP1559Params: [top(32, step), 21_000_000] }),
+  // With so small a target, each block raises the base fee.
+  "highest minimum of the base fee": (step) => ({ setMinBaseFee: [top(64, step)], setEIP1559Params: [250, 1_000] }),
+  "highest scalars of L1's fee": (step) => ({ setGasConfigEcotone: [top(32, step), top(32, step)] }),
+  "lowest scalars of L1's fee": (step) => ({ setGasConfigEcotone: [1n + step, 0] }),
+  "highest operator fee": (step) => ({ setOperatorFeeScalars: [top(32, step), top(64, step)] }),
+  "highest footprint scalar": (step) => ({ setDAFootprintGasScalar: [top(16, step)] })
+}
+
+/**
+ * Returns the blocks, each with the name of the `limit` of its first signed transaction. L1 stalls once, within the first 200. The origins fall behind
+ * L1, so a deposit or a setting reaches L2 about half as late again as it was sent.
+ */
 export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count) {
   const { chance, integer } = random
   const { l1, l2, makeBlock, portal, sendToL1, system } = chain
@@ -41,11 +72,11 @@ export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count
     return { to: target, data: input }
   }
 
-  const drawSigned = () =>
+  const drawSigned = (gasPrice) =>
     oneOf([
       ...Array(6).fill(() => ofEvm(true)),
-      () => Effect.succeed({ to: stranger(), value: 1n, gasPrice: 10n ** 11n }),
-      () => Effect.succeed({ to: stranger(), gasPrice: 10n ** 11n, accessList: [{ address: stranger(), storageKeys: [pad("0x01")] }] }),
+      () => Effect.succeed({ to: stranger(), value: 1n, gasPrice }),
+      () => Effect.succeed({ to: stranger(), gasPrice, accessList: [{ address: stranger(), storageKeys: [pad("0x01")] }] }),
       () => Effect.succeed(withdrawal(stranger(), 5n)),
       () => Effect.succeed(precompileCall())
     ])()
@@ -75,15 +106,39 @@ export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count
     setDAFootprintGasScalar: () => [oneOf([0, 1 + integer(2_000)])]
   })
 
+  const [ofSigned, ofDeposits, ofSettings] = [{ ...signedLimits, ...jovianLimits }, depositLimits, settingLimits].map((it) => drawLimits(it, random))
+  const set = (name, args) => sendToL1(l1.account, call(system, name, ...args))
+  yield* l1.rpc("anvil_setBalance", depositor.address, toHex(2n ** 190n))
+
   const blocks = []
+  let extreme = {}
   for (let i = 0; i < count; i++) {
-    while (chance(1, 3)) yield* sendToL1(depositor, deposit(portal, BigInt(oneOf([0, 1 + integer(1e9)])), yield* drawDeposit()))
+    if (i % 3 === 0) {
+      const { mint = 0n, ...rest } = ofDeposits.next().value.make()
+      yield* sendToL1(depositor, { ...deposit(portal, mint, rest), gas: 45_000_000n })
+    } else {
+      while (chance(1, 2)) yield* sendToL1(depositor, deposit(portal, BigInt(oneOf([0, 1 + integer(1e9)])), yield* drawDeposit()))
+    }
     if (i % 4 === 0) {
       const [name, draw] = settings[i / 4 % settings.length]
-      yield* sendToL1(l1.account, call(system, name, ...draw()))
+      yield* set(name, draw())
     }
+    // Extreme settings crowd out signed transactions, so they begin late, and each lasts for three blocks of L1.
+    if (i >= 170 && i % 5 === 0) {
+      extreme = ofSettings.next().value.make()
+      for (const [name, args] of Object.entries(extreme)) yield* set(name, args)
+    } else if (i % 5 === 3) {
+      for (const [name, draw] of settings) if (name in extreme) yield* set(name, draw())
+    }
+
+    const next = { ...yield* wait(nextBlock(l2)), unknownFees: 2n ** 80n }
+    const { make, name } = ofSigned.next().value
+    const atLimit = { ...usualTerms(next), ...make(next) }
+    const transactions = [atLimit]
+    let nonce = next.nonce + (atLimit.privateKey === rich.privateKey ? 1n : 0n)
+    for (let j = 0; j < 2; j++) transactions.push({ ...usualTerms({ ...next, nonce: nonce++ }), ...yield* drawSigned(next.baseFee + 1n) })
     const l1Seconds = i === 60 ? maxDrift + 10 * blockSeconds : oneOf([1, 1, 1, 1, 2, 3]) * blockSeconds - integer(2) * 7
-    blocks.push(yield* makeBlock([yield* drawSigned(), yield* drawSigned()], l1Seconds, sender))
+    blocks.push({ ...yield* makeBlock(yield* wait(Promise.all(transactions.map(signed))), l1Seconds, sender), limit: name })
   }
   return blocks
 })
