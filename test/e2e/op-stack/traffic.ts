@@ -1,11 +1,11 @@
 /** Seeded traffic of an OP Stack chain: deposits, settings, all types of transactions, their limits, and an L1 that stalls. */
 import { Effect } from "effect"
-import { encodeFunctionData, pad, parseAbi, parseEther, toHex, zeroAddress } from "viem"
+import { concat, encodeFunctionData, pad, parseAbi, parseEther, toHex, zeroAddress } from "viem"
 import { chainConfig } from "viem/op-stack"
 import { l1Account } from "../../../src/devnet/Chain.ts"
 import { drawLimits, executionLimits, filled, jovianLimits, limitAccounts, nextBlock, recorder, rich, signedLimits, usualTerms } from "../evm/limits.ts"
 import { signed } from "../evm/signing.ts"
-import { genesisAccounts, randomTransaction } from "../evm/transactions.ts"
+import { assemble, genesisAccounts, randomTransaction } from "../evm/transactions.ts"
 import { precompileCalls } from "../sp1/precompiles.ts"
 import { blockSeconds, maxDrift } from "./DrivenChain.ts"
 import { batcher } from "./optimism.ts"
@@ -108,14 +108,19 @@ export const makeRandomBlocks = Effect.fnUntraced(function*(chain, random, count
 
   const [ofSigned, ofDeposits, ofSettings] = [{ ...signedLimits, ...jovianLimits }, depositLimits, settingLimits].map((it) => drawLimits(it, random))
   const set = (name, args) => sendToL1(l1.account, call(system, name, ...args))
-  yield* l1.rpc("anvil_setBalance", depositor.address, toHex(2n ** 190n))
+  // anvil takes no transaction with a value of 2^128, so this contract pays. Its input is the value, and then the call.
+  const payer = pad("0x9a7e", { size: 20 })
+  const forward = [0, 0, 32, "CALLDATASIZE", "SUB", 32, 0, "CALLDATALOAD", portal.address, "GAS", "CALL"]
+  yield* l1.rpc("anvil_setCode", payer, assemble("CALLDATASIZE", 0, 0, "CALLDATACOPY", forward))
+  yield* l1.rpc("anvil_setBalance", payer, toHex(2n ** 190n))
+  yield* l1.rpc("evm_setBlockGasLimit", toHex(60_000_000))
 
   const blocks = []
   let extreme = {}
   for (let i = 0; i < count; i++) {
     if (i % 3 === 0) {
       const { mint = 0n, ...rest } = ofDeposits.next().value.make()
-      yield* sendToL1(depositor, { ...deposit(portal, mint, rest), gas: 45_000_000n })
+      yield* sendToL1(depositor, { to: payer, data: concat([pad(toHex(mint)), deposit(portal, mint, rest).data]), gas: 45_000_000n })
     } else {
       while (chance(1, 2)) yield* sendToL1(depositor, deposit(portal, BigInt(oneOf([0, 1 + integer(1e9)])), yield* drawDeposit()))
     }
