@@ -64,7 +64,11 @@ export const startDrivenChain = Effect.fnUntraced(function*(alloc, urls = undefi
     const signed = yield* Effect.forEach(time - origin.timestamp > maxDrift ? [] : transactions, sign)
     yield* sendToL1(sender, { to: batchInbox, data: channelOf(parent, origin, signed) })
     yield* mineL1(l1Seconds)
-    const derived = () => l2.getBlock({ blockNumber: parent.number + 1n, includeTransactions: true })
+    const derived = async () => {
+      const json = await l2.request({ method: "eth_getBlockByNumber", params: [toHex(parent.number + 1n), true] })
+      // viem reads no nonce above 2^53.
+      return l2.chain.formatters.block.format({ ...json, transactions: json.transactions.map((it) => ({ ...it, nonce: undefined })) })
+    }
     const block = yield* until(`op-node has derived block ${parent.number + 1n}`, derived, { every: "40 millis", within: "2 minutes" })
     return { ...block, origin, signed }
   })
