@@ -488,7 +488,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator's node has no new final block, and its head does not grow either."
-          description: "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users."
+          description: "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users. If `lignum post` waits for a further block, send a transaction on the chain."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourcePruned
         expr: "lignum_condition{code=\"SourcePruned\"} == 1"

@@ -94,7 +94,9 @@ export const validatingConditions = {
     facts: { height: Schema.Int, head: Schema.optionalKey(Schema.Int) },
     message: ({ head, height }) =>
       `the chain's node has had no final block after ${height} for 15 minutes${head === undefined ? "" : `, and its head stays at ${head}`}`,
-    cure: () => "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users."
+    cure: () =>
+      "Check the chain's consensus and the node's peers. A chain without empty blocks may just have no users. " +
+      "If `lignum post` waits for a further block, send a transaction on the chain."
   }),
   SourcePruned: kind({
     severity: "blocking",

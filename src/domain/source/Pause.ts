@@ -11,7 +11,7 @@
  *
  * But a cut gives all later batches other numbers and hashes, which voids their proofs. So no later batch may exist
  * while a cut stands. Had the chain gone on until batch 8 was complete, the validators would keep that batch back for a
- * while. Then they would abandon the cut for good, close batch 8, and leave the number 7 out (`Detour.ts`).
+ * while. Then they would abandon the cut, close batch 8, and leave the number 7 out (`Detour.ts`).
  */
 import { Array, Duration, Order } from "effect"
 import { quorumOf } from "../QuorumCertificate.ts"
@@ -50,7 +50,7 @@ export interface Progress {
   readonly newestElsewhere: number
 }
 
-/** The lowest number of a cut that can still stand. It follows from the stored batches, so a restart revives no cut. */
+/** The lowest number of a cut that can still stand. Closed batches are stored, so no restart revives a cut before them. */
 export const lowestCut = ({ closed, newestElsewhere, openFor }: Progress): number => {
   const isSuperseded = openFor !== undefined && (openFor >= cutStandsFor || newestElsewhere > closed)
   return isSuperseded ? closed + 1 : closed
