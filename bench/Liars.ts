@@ -111,6 +111,39 @@ const strategies = {
     }
   },
 
+  /** Proves five blocks honestly, and then claims all that waits. */
+  stalling: () => {
+    let proofs = 0
+    return (scene: Scene): Move => {
+      const { busy, kept, waiting, workedSince } = scene
+      proofs += kept.length
+      if (proofs >= 5) return { claims: waiting, publishes: publishAll(scene) }
+      const work = busy?.range ?? waiting.findLast((range) => workedSince(range) === undefined)
+      return { claims: work === undefined ? [] : [work], proves: work, publishes: publishAll(scene) }
+    }
+  },
+
+  /** Names each block only when it has the proof, so that it seems far faster than all others, and they leave their work to it. */
+  boasting: () => ({ busy, kept, now, waiting }: Scene): Move => ({
+    claims: kept.map(({ range }) => range),
+    proves: busy === undefined ? waiting.findLast((range) => !kept.some((one) => sameAs(range)(one.range))) : undefined,
+    publishes: kept.filter(({ since }) => now - since >= 1_000).map(({ range }) => range)
+  }),
+
+  /** Shows that it is slow, but not so slow that others overtake it. Then it claims the oldest block, and withdraws just before it is due. */
+  withdrawing: () => {
+    let proofs = 0
+    return (scene: Scene): Move => {
+      const { busy, claimedSince, index, kept, now, usual, waiting } = scene
+      const isEarly = (range: Range) => now - (claimedSince(range) ?? now) < 1.9 * usual(range)
+      if (proofs >= 3) return { claims: waiting.slice(index, index + 1).filter(isEarly) }
+      const publishes = kept.map(({ range }) => range).filter((range) => !isEarly(range) || claimedSince(range) === undefined)
+      const work = kept[0]?.range ?? busy?.range ?? waiting.at(-1)
+      proofs += publishes.length
+      return { claims: work === undefined ? [] : [work], proves: kept.length === 0 ? work : undefined, publishes }
+    }
+  },
+
   /** Claims what honest provers have just begun, dated back, so that they stop; and then does not claim it any more. */
   flickering: () => ({ claimedSince, now, usual, waiting, workedSince }: Scene): Move => ({
     claims: waiting.filter((range) =>

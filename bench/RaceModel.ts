@@ -33,6 +33,10 @@ export interface RaceOptions {
   readonly capacities: ReadonlyArray<number>
   /** How fast each honest prover is; 1 for all if not given. */
   readonly speeds?: ReadonlyArray<number>
+  /** Provers whose speed changes, for the proofs that they begin from then on. One with the speed 0 is absent. */
+  readonly changes?: ReadonlyArray<{ readonly at: number; readonly prover: number; readonly speed: number }>
+  /** The milliseconds that the manifest states for a proof. */
+  readonly stated?: number | undefined
   /** In the order of their numbers, from 1 on. */
   readonly blocks: ReadonlyArray<BlockToProve>
   /** Blocks that merges put into one proof; 0 without merges. */
@@ -61,6 +65,8 @@ export interface RaceResult {
   readonly ratio: number
   /** Proving time that nothing came of: work cancelled half done, work that another one had done already. */
   readonly wasted: number
+  /** The same for each honest prover. */
+  readonly wastedBy: ReadonlyArray<number>
   /** Part of all proving time. */
   readonly waste: number
   /** Proving time that was lost with provers that died. */
@@ -110,7 +116,7 @@ class EventQueue {
 interface Racer {
   readonly account: Address
   readonly capacity: number
-  readonly speed: number
+  speed: number
   readonly planner: Planner<Piece>
   readonly isLiar: boolean
   readonly jobs: Map<AtomKey, RunningAtom<Piece>>
@@ -125,6 +131,7 @@ interface Racer {
   announced: number
   issuedAt: number
   proven: number
+  wasted: number
 }
 
 /** The ranges that are necessary: every block, and the merges of aligned pairs up to the largest. */
@@ -145,7 +152,7 @@ export const race = (options: RaceOptions): RaceResult => {
   const random = seededRandom("race", seed)
   const { lifetime, mostCapacity } = defaultHintRules
   let now = 0
-  let [worked, wasted, lost, crowd] = [0, 0, 0, 0]
+  let [worked, lost, crowd] = [0, 0, 0]
 
   const accounts = Array.from({ length: capacities.length + liars }, (_, i) => toAddress(`0x${digest(seed, "account", i).slice(0, 40)}`))
   const racers = accounts.map((account, i): Racer => {
@@ -156,6 +163,7 @@ export const race = (options: RaceOptions): RaceResult => {
         me: { prover: account, capacity },
         strategy,
         mergeUpTo,
+        rules: { ...defaultHintRules, firstGuess: Math.max(defaultHintRules.firstGuess, options.stated ?? 0) },
         // Nothing but who is registered.
         peers: accounts.map((prover) => ({ prover, capacity: 1 }))
       },
@@ -176,7 +184,8 @@ export const race = (options: RaceOptions): RaceResult => {
       waits: false,
       announced: 0,
       issuedAt: 0,
-      proven: 0
+      proven: 0,
+      wasted: 0
     }
   })
 
@@ -218,19 +227,21 @@ export const race = (options: RaceOptions): RaceResult => {
     }
     racer.issuedAt = issuedAt
     racer.announced = racer.jobs.size
-    tell(racer, ({ planner }) => planner.hear(hint, now), false)
+    tell(racer, ({ planner, speed }) => speed > 0 && planner.hear(hint, now), false)
   }
 
   /** Delivers a proof to all provers, to its maker at once. */
-  const publish = (racer: Racer, { from, to }: Range): void => {
+  const publish = (racer: Racer, { from, to }: Range, took = 0): void => {
     const key = atomKey({ from, to })
     if (missing.delete(key)) {
       racer.proven++
       if (to - from === 1) provenAt[to - 1] = now / 1_000
-    } else if (!racer.isLiar) wasted += timeOf({ from, to }, racer)
+    } else racer.wasted += took
     const piece: Piece = { id: ProofId.make(`0x${digest(racer.account, from, to)}`), from, to }
-    racer.planner.add(piece, racer.account, now)
-    tell(racer, ({ planner }) => planner.add(piece, racer.account, now), true)
+    // A merged proof names only the provers of its blocks.
+    const maker = to - from === 1 ? racer.account : undefined
+    racer.planner.add(piece, maker, now)
+    tell(racer, ({ planner }) => planner.add(piece, maker, now), true)
   }
 
   const finish = (racer: Racer, job: RunningAtom<Piece>): void => {
@@ -238,21 +249,21 @@ export const race = (options: RaceOptions): RaceResult => {
     const key = atomKey(atom)
     if (!racer.alive || racer.hangs || racer.jobs.get(key) !== job) return
     racer.jobs.delete(key)
-    worked += timeOf(atom, racer)
-    publish(racer, atom)
+    worked += now - job.since
+    publish(racer, atom, now - job.since)
     racer.planner.ended(atom)
     look(racer)
   }
 
   const act = (racer: Racer): void => {
     racer.looks = false
-    if (!racer.alive || racer.isLiar || racer.hangs) return
+    if (!racer.alive || racer.isLiar || racer.hangs || racer.speed === 0) return
     const { start, stop } = racer.planner.decide(now)
     for (const { atom } of stop) {
       const { since } = racer.jobs.get(atomKey(atom))!
       racer.jobs.delete(atomKey(atom))
       worked += now - since
-      wasted += now - since
+      racer.wasted += now - since
     }
     for (const job of start) {
       racer.jobs.set(atomKey(job.atom), job)
@@ -286,7 +297,7 @@ export const race = (options: RaceOptions): RaceResult => {
   for (const racer of racers) {
     const repeat = () => {
       if (!racer.alive || racer.isLiar) return
-      announce(racer)
+      if (racer.speed > 0) announce(racer)
       queue.add(now + lifetime / 3, repeat)
     }
     queue.add(random.integer(lifetime / 3), repeat)
@@ -334,6 +345,7 @@ export const race = (options: RaceOptions): RaceResult => {
     }
     queue.add(random.integer(tick), step)
   })
+  for (const { at, prover, speed } of options.changes ?? []) queue.add(at, () => racers[prover]!.speed = speed)
   if (deaths !== undefined) {
     queue.add(deaths.at, () => {
       for (const index of random.choose(deaths.count, capacities.length)) {
@@ -353,13 +365,15 @@ export const race = (options: RaceOptions): RaceResult => {
     now = event.at
     event.run()
   }
-  for (const { alive, hangs, jobs } of racers) {
-    if (!alive || hangs) continue
-    for (const { since } of jobs.values()) {
+  for (const racer of racers) {
+    if (!racer.alive || racer.hangs) continue
+    for (const { since } of racer.jobs.values()) {
       worked += now - since
-      wasted += now - since
+      racer.wasted += now - since
     }
   }
+  const wastedBy = racers.filter(({ isLiar }) => !isLiar).map((racer) => racer.wasted / 1_000)
+  const wasted = wastedBy.reduce((sum, each) => sum + each, 0)
   return {
     provers: capacities.length,
     strategy,
@@ -367,8 +381,9 @@ export const race = (options: RaceOptions): RaceResult => {
     makespan: now / 1_000,
     lowerBound: lowerBound / 1_000,
     ratio: now / lowerBound,
-    wasted: wasted / 1_000,
-    waste: wasted / worked,
+    wasted,
+    wastedBy,
+    waste: 1_000 * wasted / worked,
     lost: lost / 1_000,
     shares: racers.filter(({ isLiar }) => !isLiar).map(({ proven }) => proven),
     crowd

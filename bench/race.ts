@@ -3,8 +3,10 @@
  *
  * - Races: a backlog of equal blocks. How much proving is wasted, and how long it takes over what no plan could beat, for each way to choose.
  * - Streams: blocks that arrive one by one and cost unequal amounts. How far proofs lag behind; see `Streams.ts`.
+ * - Fleets: the same with provers of very unequal speed; see `Fleets.ts`.
  */
 import type { StrategyName } from "../src/domain/planning/Strategy.ts"
+import { measureFleets } from "./Fleets.ts"
 import { backlog, race, type RaceOptions, type RaceResult } from "./RaceModel.ts"
 import { type Bar, type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
 import { measureStreams } from "./Streams.ts"
@@ -82,7 +84,8 @@ const measure = (options: BenchOptions): Measurements => {
     })
   )
   const streams = measureStreams(options)
-  return { bars: [...bars, ...streams.bars], details: { races, streams: streams.details } }
+  const fleets = measureFleets(options)
+  return { bars: [...bars, ...streams.bars, ...fleets.bars], details: { races, streams: streams.details, fleets: fleets.details } }
 }
 
 export const bench: Bench = {

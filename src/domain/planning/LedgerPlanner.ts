@@ -156,7 +156,8 @@ export class LedgerPlanner {
           insistsOn: (atom, at) => sharing.insistsOn(atom, at),
           firstTo: (tip) => sharing.leaders?.ownFirstTo(tip) ?? tip + settings.maxLeaves
         },
-        leaves: (atom, at) => this.#behindStop(atom) ?? sharing.obstacle(atom, at)
+        leaves: (atom, at) => this.#behindStop(atom) ?? sharing.obstacle(atom, at),
+        isPreferred: ({ to }, prover) => sharing.leaders?.of(to) === prover
       },
       nowhere.number,
       now

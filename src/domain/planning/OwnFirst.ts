@@ -34,8 +34,8 @@ export function* ownFirst<P extends Piece>(
   forest: Forest<P>,
   own: OwnBlocks
 ): Generator<Decision<P>> {
-  const { claim, now } = situation
-  const isOwn = (atom: Atom): boolean => own.has(atom) && (claim(atom) === undefined || own.insistsOn(atom, now))
+  const { claims, now } = situation
+  const isOwn = (atom: Atom): boolean => own.has(atom) && (claims(atom).length === 0 || own.insistsOn(atom, now))
   const end = own.firstTo(forest.tip)
   const merges = [...situation.atoms(end - forest.tip)].filter((atom) => atom.kind === "merge" && isOwn(atom))
   const open = [...merges, ...openBlocks(forest, isOwn)].sort((a, b) => a.to - b.to)

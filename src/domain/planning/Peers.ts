@@ -4,10 +4,10 @@
  * A hint is advice and never a lock. A node judges peers by what it sees itself: what they say about each other, or about how long a proof
  * takes, counts for nothing.
  *
- * - The first peer that claims an atom keeps others off, until the proof takes much longer than the atom's prover gas and the peer's pace
- *   suggest. Then the claim is overdue, and provers that have time begin the same atom, one after the other: whenever the time has doubled.
- * - Each peer has credit, in milliseconds. A newcomer has as much as a few usual proofs take. A claim that came to nothing costs the time for
- *   which it kept others off, and a proof earns a part of the time that it should take.
+ * - A claim should end after the time that its prover usually needs (`Paces.ts`). When it takes much longer, it is overdue, and provers that
+ *   have time begin the same atom, one after the other: whenever the time has doubled.
+ * - Each peer has credit, counted in its own usual proofs, so that a slow prover is judged like a fast one. A newcomer has a few. A claim that
+ *   came to nothing costs the time for which it kept others off, and a proof earns a part of its time. To be overtaken in time costs nothing.
  * - Claims of a peer without credit are ignored, until it earns some or a long time has passed.
  *
  * So a liar has to prove blocks before it can delay others again and again. While other provers have time, a block waits little longer than
@@ -15,8 +15,9 @@
  */
 import type { Address } from "../Hash.ts"
 import { type AtomKey, atomKey, type Range } from "./Atom.ts"
-import type { Hint, HintRules } from "./Hint.ts"
-import { Pace } from "./Pace.ts"
+import type { Workers } from "./Forecast.ts"
+import { defaultHintRules, type Hint, type HintRules } from "./Hint.ts"
+import { Paces, type Task } from "./Paces.ts"
 import type { Member } from "./Rendezvous.ts"
 
 /** An atom that a peer works on. */
@@ -26,6 +27,9 @@ export interface Claim {
   readonly since: number
   /** When it expires, unless the peer repeats it. */
   readonly expiresAt: number
+  /** When its proof should come. */
+  readonly endsAt: number
+  readonly overdueAt: number
   /** The rank of the prover that should help: undefined while the peer is in time, then 0, and 1 more each time that the claim's age has doubled. */
   readonly turn: number | undefined
 }
@@ -34,18 +38,22 @@ export interface Claim {
 interface Announced {
   readonly range: Range
   readonly since: number
-  /**
-   * Set if the work began before `since`, while the peer was not heard or not believed. Its end then says nothing of the
-   * peer's pace. Otherwise the peer would seem fast, all its next claims would seem late, and it would be suspended again.
-   */
-  readonly midway: "unheard" | "unbelieved" | undefined
+  /** It is before `since` if the peer was not believed at first. */
+  readonly beganAt: number
   /** When its hints stopped naming the atom. It was either finished, so that the proof arrives soon, or given up. */
   withdrawnAt: number | undefined
 }
 
+/** An atom that a peer's hints have named lately, believed or not. */
+interface Named {
+  /** Undefined if the work may have begun while the peer was not heard. Its end would then make the peer seem fast. */
+  readonly since: number | undefined
+  /** The time of the last hint that named it. */
+  readonly lastAt: number
+}
+
 interface Peer {
   readonly prover: Address
-  readonly pace: Pace
   capacity: number
   issuedAt: number
   expiresAt: number
@@ -54,8 +62,7 @@ interface Peer {
   /** Whether it let an atom of its own wait although it said that it had time, and has delivered nothing since. */
   letsWait: boolean
   readonly claims: Map<AtomKey, Announced>
-  /** The atoms of its last hint, believed or not. */
-  named: ReadonlySet<AtomKey> | undefined
+  readonly named: Map<AtomKey, Named>
   /** Whether it has delivered a proof since its last suspension. */
   delivered: boolean
   /** About the longest time by which its recent proofs arrived after its hints had stopped naming them. */
@@ -81,23 +88,23 @@ interface Claimed {
 export interface Atoms {
   /** Whether the atom still needs a proof. */
   readonly isOpen: (range: Range) => boolean
-  readonly proverGas: (range: Range) => bigint
+  readonly taskOf: (range: Range) => Task
   /** When this node began the oldest of the proofs that it is making; undefined if it makes none. */
   readonly begunAt: () => number | undefined
 }
 
-/** A newcomer's credit is what so many usual proofs take. */
-const newcomerProofs = 4
-/** A proof earns so much of the time that it should take. */
+/** A newcomer's credit, in its usual proofs. */
+const newcomer = 4
+/** A proof earns so much of its size. */
 const earned = 0.5
-/** The most credit of a peer, in milliseconds. */
-const mostCredit = 300_000
+/** The most credit that a peer can earn. */
+const mostCredit = 20
 /** A claim that stands costs who has delivered no more than this part of a newcomer's credit: a proof may take long without the peer's fault. */
 const mostOpen = 0.5
 /** The longest time to believe a claim, as a multiple of the proof's expected duration. It also holds while all provers are busy. */
 const longest = 50
-/** A claim is overdue after so many times what the proof should take its prover, and at the latest what it should take this node. */
-const [overdueForPeer, overdueForMe] = [1.5, 3]
+/** A claim is overdue after so many times what the proof should take its prover. */
+const overdue = 1.5
 /** The longest suspension is the first one times 2 to the power of this. */
 const mostDoublings = 6
 /** A finished proof may take so many times its peer's transit time. A quicker proof leaves this part of that time. */
@@ -109,10 +116,10 @@ export class Peers {
   readonly #rules: HintRules
   readonly #atoms: Atoms
   #me: Member
-  readonly #pace = new Pace()
+  readonly #paces = new Paces()
   /** Whether this node delivered a proof. */
   #delivered = false
-  /** How long a proof takes, as far as this node can tell before it has made one: at least as long as it has worked on its first. */
+  /** How long a proof takes, as far as this node can tell before it has timed any: at least as long as it has worked on its first. */
   #guess: number
   readonly #peers = new Map<Address, Peer>()
   readonly #claimed = new Map<AtomKey, Claimed>()
@@ -141,9 +148,19 @@ export class Peers {
     this.#changed = true
   }
 
-  /** How long an atom should take this node, in milliseconds. */
-  expected(range: Range): number {
-    return this.#timeFor(this.#atoms.proverGas(range))
+  /** A prover's time for a usual block, in milliseconds. One of which nothing is known counts as a typical one. */
+  paceOf(prover: Address): number {
+    return this.#paces.of(prover).likely ?? this.#paces.typical ?? this.#guess
+  }
+
+  /** An atom's time, in usual blocks. */
+  sizeOf(range: Range): number {
+    return this.#paces.sizeOf(this.#atoms.taskOf(range))
+  }
+
+  /** How long an atom should take a prover, in milliseconds. */
+  expected(range: Range, prover: Address = this.#me.prover): number {
+    return this.paceOf(prover) * this.sizeOf(range)
   }
 
   /** Takes up a hint of a registered prover. One that is older than the last, or over, changes nothing. */
@@ -153,9 +170,8 @@ export class Peers {
     const expiresAt = Math.min(hint.expiresAt, hint.issuedAt + lifetime, now + lifetime)
     const peer = this.#peer(hint.prover)
     if (hint.prover === this.#me.prover || expiresAt <= now || hint.issuedAt <= peer.issuedAt) return
+    this.#noteNamed(peer, hint, now)
     this.#update(peer, { ...hint, expiresAt })
-    const before = peer.named
-    peer.named = new Set(hint.atoms.map(atomKey))
     if (peer.suspendedUntil !== undefined) return
     const named = new Map(hint.atoms.slice(0, this.#believedCapacity(peer)).map((range) => [atomKey(range), range]))
     for (const [key, claim] of peer.claims) {
@@ -165,9 +181,7 @@ export class Peers {
     for (const [key, range] of named) {
       if (peer.claims.has(key) || !this.#atoms.isOpen(range)) continue
       const since = Math.min(hint.issuedAt, now)
-      const isUnheard = before === undefined && hint.atoms.length > 1
-      const midway = isUnheard ? "unheard" : before?.has(key) ? "unbelieved" : undefined
-      peer.claims.set(key, { range, since, midway, withdrawnAt: undefined })
+      peer.claims.set(key, { range, since, beganAt: peer.named.get(key)!.since ?? since, withdrawnAt: undefined })
       const claimed = this.#claimed.get(key)
       if (claimed === undefined) this.#claimed.set(key, { peers: new Set([peer]), since, holder: peer })
       else {
@@ -182,36 +196,55 @@ export class Peers {
   /**
    * A prover's proof was kept: its word is good.
    *
-   * @param began when this node began it, if the proof is its own
+   * @param began when this node began the same atom, unless it only helped
    */
   delivered(prover: Address, range: Range, now: number, began?: number): void {
     const key = atomKey(range)
+    const task = this.#atoms.taskOf(range)
     const peer = this.#peers.get(prover)
-    const claim = peer?.claims.get(key)
-    // A newcomer that names many atoms has not shown that it worked on this one before it was believed.
-    const isMidway = claim?.midway === "unheard" || (claim?.midway === "unbelieved" && peer!.delivered)
-    const since = began ?? (isMidway ? undefined : claim?.since)
-    if (since !== undefined) (peer?.pace ?? this.#pace).add(now - since, this.#atoms.proverGas(range))
+    const since = prover === this.#me.prover ? began : peer?.named.get(key)?.since
+    // A proof without a hint may have begun at any time.
+    const isLater = (other: number): boolean => since !== undefined && since > other + this.#rules.grace
+    for (const other of this.#claimed.get(key)?.peers ?? []) {
+      if (other !== peer) this.#beaten(other, key, now, isLater)
+    }
+    if (began !== undefined && isLater(began) && now - began > this.expected(range)) {
+      this.#paces.overtaken(this.#me.prover, task, now - began, now)
+    }
+    // Until its first proof, a slow peer looks like a liar. What it has paid for that is returned.
+    if (peer !== undefined && since !== undefined && !this.#paces.has(prover)) peer.credit = Math.max(peer.credit, 0)
+    if (since !== undefined) this.#paces.proved(prover, task, now - since, now)
     this.#changed = true
     if (prover === this.#me.prover) this.#delivered = true
-    else if (peer !== undefined) {
-      peer.transit = Math.max(now - (peer.claims.get(key)?.withdrawnAt ?? now), transitKept * peer.transit)
-      this.#release(peer, key)
-      peer.delivered = true
-      peer.letsWait = false
-      peer.credit = Math.min(peer.credit + earned * this.expected(range), mostCredit)
-      if (this.#creditOf(peer, now) > 0) {
-        peer.suspendedUntil = undefined
-        peer.suspensions = 0
-      }
+    if (peer === undefined) return
+    peer.transit = Math.max(now - (peer.claims.get(key)?.withdrawnAt ?? now), transitKept * peer.transit)
+    this.#release(peer, key)
+    peer.named.delete(key)
+    peer.delivered = true
+    peer.letsWait = false
+    peer.credit = Math.min(peer.credit + earned * this.#paces.largestSizeOf(task), mostCredit)
+    if (this.#creditOf(peer, now) > 0) {
+      peer.suspendedUntil = undefined
+      peer.suspensions = 0
     }
-    for (const other of this.#claimed.get(key)?.peers ?? []) this.#lose(other, key, now)
   }
 
-  /** An atom has waited since some moment for its holder. Who says that it has time, and does not begin, is not waited for any more. */
-  leftTo(holder: Address, since: number, now: number): void {
-    const peer = this.#peers.get(holder)
-    if (peer?.idleSince !== undefined && now - Math.max(since, peer.idleSince) > 2 * this.#rules.grace) peer.letsWait = true
+  /**
+   * A merge was kept. It names only the provers of its blocks, so it counts as the work of whoever began it first.
+   *
+   * @param began when this node began it
+   */
+  merged(range: Range, now: number, began: number | undefined): void {
+    const [claim] = this.claims(range, now)
+    if (began !== undefined && began <= (claim?.since ?? began)) this.#paces.proved(this.#me.prover, "merge", now - began, now)
+    else if (claim !== undefined) this.#paces.proved(claim.prover, "merge", now - claim.since, now)
+    for (const peer of this.#claimed.get(atomKey(range))?.peers ?? []) this.#release(peer, atomKey(range))
+  }
+
+  /** A peer has not begun an atom that was due at some moment. If it says that it has had time, it is not waited for any more. */
+  missed(prover: Address, dueAt: number): void {
+    const peer = this.#peers.get(prover)
+    if (peer?.idleSince !== undefined && peer.idleSince <= dueAt) peer.letsWait = true
   }
 
   /** Lets time pass: what is over is forgotten, and claims that came to nothing are held against their provers. */
@@ -244,9 +277,12 @@ export class Peers {
     for (const peer of claimed.peers) {
       const claim = peer.claims.get(key)!
       const expiresAt = this.#endOf(peer, claim, this.#waitFor(peer))
-      if (expiresAt <= now || now - claim.since > longest * this.#timeFor(this.#atoms.proverGas(range), peer)) continue
-      const late = (now - claimed.since) / this.#due(range, peer)
-      claims.push({ prover: peer.prover, since: claim.since, expiresAt, turn: late < 1 ? undefined : Math.floor(Math.log2(late)) })
+      if (expiresAt <= now || now - claim.since > longest * this.#longestFor(range, peer)) continue
+      const due = this.#due(range, peer)
+      const late = (now - claimed.since) / due
+      const turn = late < 1 ? undefined : Math.floor(Math.log2(late))
+      const endsAt = this.#endsAt(peer, claim)
+      claims.push({ prover: peer.prover, since: claim.since, expiresAt, endsAt, overdueAt: claimed.since + due, turn })
     }
     return claims.length < 2 ? claims : claims.sort((a, b) => a.since - b.since)
   }
@@ -264,18 +300,25 @@ export class Peers {
     return peer?.idleSince !== undefined && !peer.letsWait
   }
 
-  /** How long this node's proofs usually take; undefined before its first one. */
-  get usualTime(): number | undefined {
-    return this.#pace.expect(0n)
+  /** Whether a peer's word may stop this node's work. If only this node has proven anything, it may not. */
+  countsAsMuch(prover: Address): boolean {
+    return !this.#delivered || this.#peers.get(prover)?.delivered === true
   }
 
-  /** Whether all workers of a peer are busy, and none of them is expected to finish about now. */
-  isBusy(prover: Address, now: number): boolean {
-    const peer = this.#peers.get(prover)
-    if (peer === undefined || peer.idleSince !== undefined || peer.claims.size === 0) return false
-    return Array.from(peer.claims.values()).every(({ range, since, withdrawnAt }) =>
-      withdrawnAt !== undefined || Math.abs(since + this.#timeFor(this.#atoms.proverGas(range), peer) - now) > this.#rules.grace
-    )
+  /** How long this node's proofs usually take; undefined before its first one. */
+  get usualTime(): number | undefined {
+    return this.#delivered ? this.#paces.of(this.#me.prover).shown : undefined
+  }
+
+  /** When a member's workers are free. Undefined if it is not waited for. */
+  workersOf({ capacity, prover }: Member, now: number): Workers | undefined {
+    const peer = this.#peers.get(prover)!
+    if (peer.letsWait) return undefined
+    const running = [...peer.claims.values()].filter(({ withdrawnAt }) => withdrawnAt === undefined)
+    // A proof that is late is expected to need as long again.
+    const waits = running.map((claim) => Math.abs(this.#endsAt(peer, claim) - now))
+    while (waits.length < capacity) waits.push(0)
+    return { prover, capacity, pace: this.paceOf(prover), waits: waits.sort((a, b) => a - b) }
   }
 
   /**
@@ -301,14 +344,13 @@ export class Peers {
     if (known !== undefined) return known
     const peer: Peer = {
       prover,
-      pace: new Pace(),
       capacity: 0,
       issuedAt: Number.NEGATIVE_INFINITY,
       expiresAt: Number.NEGATIVE_INFINITY,
       idleSince: undefined,
       letsWait: false,
       claims: new Map(),
-      named: undefined,
+      named: new Map(),
       delivered: false,
       transit: 0,
       credit: 0,
@@ -347,22 +389,47 @@ export class Peers {
     return withdrawnAt === undefined ? expiresAt : Math.min(expiresAt, withdrawnAt + later)
   }
 
-  /** How long a proof of so much prover gas should take a peer, or this node. A peer that has proven nothing is expected to be as fast as this node. */
-  #timeFor(proverGas: bigint, peer?: Peer): number {
-    return peer?.pace.expect(proverGas) ?? this.#pace.expect(proverGas) ?? this.#guess
+  /** An atom stays for a while after the last hint that named it, because its proof may come later. */
+  #noteNamed({ expiresAt, issuedAt: before, named }: Peer, { atoms, issuedAt }: Hint, now: number): void {
+    for (const key of atoms.map(atomKey)) {
+      const known = named.get(key)
+      const begun = now < expiresAt ? Math.min(issuedAt, now) : undefined
+      named.set(key, { since: known?.lastAt === before ? known.since : begun, lastAt: issuedAt })
+    }
+    for (const [key, { lastAt }] of named) if (now - lastAt > 2 * this.#rules.lifetime) named.delete(key)
   }
 
-  get #newcomer(): number {
-    return newcomerProofs * Math.max(this.#timeFor(0n), this.#rules.firstGuess)
+  #endsAt({ prover }: Peer, { beganAt, range, withdrawnAt }: Announced): number {
+    return withdrawnAt ?? beganAt + this.expected(range, prover)
+  }
+
+  #shownPace({ prover }: Peer): number {
+    return this.#paces.of(prover).shown ?? this.#paces.typical ?? this.#guess
+  }
+
+  /** How long an atom may take a peer without its fault. */
+  #longestFor(range: Range, peer: Peer): number {
+    return this.#shownPace(peer) * this.#paces.largestSizeOf(this.#atoms.taskOf(range))
+  }
+
+  /** No claim is overdue before this. A manifest's times count only until enough proofs are timed, because they may be a CPU's. */
+  #leastWait(task: Task): number {
+    const { firstGuess } = this.#rules
+    return this.#paces.knows(task) ? Math.min(firstGuess, defaultHintRules.firstGuess) : firstGuess
+  }
+
+  /** The milliseconds of a peer's unit of credit. */
+  #unitOf(peer: Peer, range: Range): number {
+    return Math.max(this.#shownPace(peer), this.#leastWait(this.#atoms.taskOf(range)))
   }
 
   /** A peer's remaining credit, after all its present claims. */
   #creditOf(peer: Peer, now: number): number {
-    let left = this.#newcomer + peer.credit
+    let left = newcomer + peer.credit
     for (const [key, { range, since, withdrawnAt }] of peer.claims) {
       if (this.#claimed.get(key)!.holder !== peer) continue
-      const late = (withdrawnAt ?? now) - since - this.#timeFor(this.#atoms.proverGas(range), peer)
-      left -= Math.min(Math.max(late, 0), peer.delivered ? mostOpen * this.#newcomer : Number.POSITIVE_INFINITY)
+      const late = ((withdrawnAt ?? now) - since - this.#longestFor(range, peer)) / this.#unitOf(peer, range)
+      left -= Math.min(Math.max(late, 0), peer.delivered ? mostOpen * newcomer : Number.POSITIVE_INFINITY)
     }
     return left
   }
@@ -371,15 +438,29 @@ export class Peers {
   #foresee(peer: Peer, now: number): void {
     const { claims, expiresAt, suspendedUntil } = peer
     const changes = [expiresAt, suspendedUntil ?? expiresAt, ...Array.from(claims.values(), (claim) => this.#endOf(peer, claim, this.#rules.lifetime))]
-    if (claims.size > 0) changes.push(now + this.#creditOf(peer, now) / claims.size)
+    if (claims.size > 0) changes.push(now + this.#creditOf(peer, now) * Math.max(this.#shownPace(peer), this.#rules.grace) / claims.size)
     for (const change of changes) if (change > now) this.#nextChange = Math.min(this.#nextChange, change)
   }
 
   /** For how long a peer's proof is waited for before others begin the same: for a block that takes longer than usual, as far as the peer's credit goes. */
   #due(range: Range, peer: Peer): number {
-    const dueFor = (proverGas: bigint) =>
-      Math.max(Math.min(overdueForPeer * this.#timeFor(proverGas, peer), overdueForMe * this.#timeFor(proverGas)), this.#rules.firstGuess)
-    return Math.max(dueFor(0n), Math.min(dueFor(this.#atoms.proverGas(range)), this.#newcomer + peer.credit))
+    const usual = Math.max(overdue * this.#shownPace(peer), this.#leastWait(this.#atoms.taskOf(range)))
+    const allowed = Math.max((newcomer + peer.credit) * this.#unitOf(peer, range), this.#rules.firstGuess)
+    return Math.max(usual, Math.min(overdue * this.#longestFor(range, peer), allowed))
+  }
+
+  /** Another prover has proven a peer's atom. If the peer was still in time, it has kept its word. */
+  #beaten(peer: Peer, key: AtomKey, now: number, isLater: (since: number) => boolean): void {
+    const claim = peer.claims.get(key)!
+    const { range, since, withdrawnAt = now } = claim
+    const expected = this.expected(range, peer.prover)
+    const wasOvertaken = isLater(since)
+    if (wasOvertaken && now - since < this.#longestFor(range, peer)) return this.#release(peer, key)
+    const isHolder = this.#claimed.get(key)!.holder === peer
+    this.#lose(peer, key, now)
+    if (isHolder && wasOvertaken && withdrawnAt - since > expected) {
+      this.#paces.overtaken(peer.prover, this.#atoms.taskOf(range), withdrawnAt - since, now)
+    }
   }
 
   #release(peer: Peer, key: AtomKey): void {
@@ -392,11 +473,11 @@ export class Peers {
 
   /** A claim came to nothing. */
   #lose(peer: Peer, key: AtomKey, now: number): void {
-    const { since, withdrawnAt } = peer.claims.get(key)!
+    const { range, since, withdrawnAt } = peer.claims.get(key)!
     if (this.#claimed.get(key)!.holder === peer) {
       // Only the grace period is free. A peer could otherwise hold up others by feigning a slow line.
       const until = Math.min((withdrawnAt ?? now) + this.#waitFor(peer) - this.#rules.grace, now)
-      peer.credit -= Math.max(until - since, 0)
+      peer.credit -= Math.max(until - since, 0) / this.#unitOf(peer, range)
       this.#nextChange = Math.min(this.#nextChange, now)
     }
     this.#release(peer, key)
@@ -406,7 +487,7 @@ export class Peers {
   #suspend(peer: Peer, now: number): void {
     for (const key of peer.claims.keys()) this.#lose(peer, key, now)
     peer.delivered = false
-    peer.credit = Math.min(peer.credit, -this.#newcomer)
+    peer.credit = Math.min(peer.credit, -newcomer)
     peer.suspendedUntil = now + this.#rules.suspension * 2 ** Math.min(peer.suspensions++, mostDoublings)
     this.#changed = true
     this.#foresee(peer, now)

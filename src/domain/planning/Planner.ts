@@ -7,12 +7,15 @@ import type { Address } from "../Hash.ts"
 import type { PassedOver } from "./ReservationPrice.ts"
 import { type Atom, type AtomKey, atomKey, blockAtom, type BlockAtom, type Range } from "./Atom.ts"
 import { defaultHintRules, type Hint, type HintRules } from "./Hint.ts"
+import { isMuchLater, type Job, nearEqual, type Workers } from "./Forecast.ts"
+import { LeftTasks } from "./LeftTasks.ts"
 import { OpenAtoms } from "./OpenAtoms.ts"
 import { type OwnBlocks, ownFirst } from "./OwnFirst.ts"
-import { Peers } from "./Peers.ts"
+import { type Claim, Peers } from "./Peers.ts"
 import { goesOn, type Member, Rendezvous } from "./Rendezvous.ts"
 import { strategies } from "./Strategies.ts"
 import { type Decision, doesNotPay, type PlanningSituation, Reason, type Strategy, type StrategyName } from "./Strategy.ts"
+import { Trials } from "./Trials.ts"
 
 export interface PlannerSettings {
   /** This node and its number of concurrent proofs. */
@@ -35,6 +38,8 @@ export interface PlannerSettings {
   readonly own?: OwnBlocks
   /** The reason to leave an atom to others, if L1 would not pay this node for it. */
   readonly leaves?: (atom: Atom, now: number) => Reason | undefined
+  /** Whether a peer's proof of an atom would be used even if this node's came sooner (OC-6). */
+  readonly isPreferred?: (atom: Atom, prover: Address) => boolean
 }
 
 /** An atom that this node works on. */
@@ -59,6 +64,8 @@ export interface Plan<P extends Piece> {
 /** So many redundant proofs may always begin, so that a node with few workers finishes its turn in time. */
 const shortQueue = 4
 
+const isTrial = ({ reason }: { readonly reason: Reason }): boolean => reason._tag === "Overdue" && reason.isTrial === true
+
 export class Planner<P extends Piece> {
   #open: OpenAtoms<P>
   readonly #settings: PlannerSettings
@@ -73,9 +80,8 @@ export class Planner<P extends Piece> {
   #dropped: Array<Atom<P>> = []
   /** Blocks for which this node makes redundant proofs (RW-4). They may be behind the tip. */
   readonly #turns = new Map<AtomKey, RunningAtom<P>>()
-  /** Since when atoms have been left to their holders, as of the last decision. */
-  #leftSince = new Map<AtomKey, number>()
-  #idleSince: number | undefined
+  readonly #left: LeftTasks
+  readonly #trials = new Trials()
   #members: ReadonlyArray<Member>
   #rendezvous: Rendezvous
 
@@ -84,10 +90,10 @@ export class Planner<P extends Piece> {
     this.#capacity = settings.me.capacity
     this.#strategy = strategies[settings.strategy]
     this.#rules = settings.rules ?? defaultHintRules
+    this.#left = new LeftTasks(this.#rules.grace)
     this.#peers = new Peers(settings.me, settings.peers ?? [], this.#rules, {
       isOpen: (range) => this.#open.has(range),
-      // The cost of a merge does not depend on its blocks.
-      proverGas: ({ from, to }) => to - from === 1 ? this.forest.proverGas(from, to) : 0n,
+      taskOf: ({ from, to }) => to - from === 1 ? Number(this.forest.proverGas(from, to)) : "merge",
       begunAt: () => this.#running.values().next().value?.since
     }, now)
     this.#open = new OpenAtoms(tip, settings.mergeUpTo, settings.maxAppended, settings.runBlocks?.())
@@ -176,8 +182,13 @@ export class Planner<P extends Piece> {
    */
   add(piece: P, maker: Address | undefined, now: number): boolean {
     if (!this.#open.add(piece)) return false
-    const running = maker === this.#settings.me.prover ? this.#running.get(atomKey(piece)) : undefined
-    if (maker !== undefined) this.#peers.delivered(maker, piece, now, running?.reason._tag === "Begun" ? undefined : running?.since)
+    const running = this.#running.get(atomKey(piece))
+    const isOwn = maker === this.#settings.me.prover
+    const isTimed = running !== undefined && running.reason._tag !== "Begun" && (isOwn || running.reason._tag !== "Overdue")
+    const began = isTimed ? running.since : undefined
+    if (maker !== undefined) this.#peers.delivered(maker, piece, now, began)
+    else if (piece.to - piece.from > 1) this.#peers.merged(piece, now, began)
+    if (isOwn && running !== undefined && isTrial(running)) this.#trials.ended(true)
     return true
   }
 
@@ -253,13 +264,11 @@ export class Planner<P extends Piece> {
 
   /** Stops helping with a peer's block if another block has no prover. */
   get #makesWay(): Array<Atom<P>> {
-    if (this.#idle.length > 1) return []
-    return [...this.#running.values()].flatMap(({ atom, reason }) => reason._tag === "Overdue" ? [atom] : [])
-  }
-
-  /** The members that could do more than they do, as far as is known; this node among them. */
-  get #idle(): ReadonlyArray<Member> {
-    return this.#members.filter(({ prover }) => prover === this.#settings.me.prover || this.#peers.isIdle(prover))
+    const helping = [...this.#running.values()].flatMap(({ atom, reason }) => reason._tag === "Overdue" ? [atom] : [])
+    const hasTime = ({ prover }: Member): boolean => {
+      return this.#peers.isIdle(prover) && this.#peers.paceOf(prover) <= nearEqual * this.#peers.paceOf(this.#settings.me.prover)
+    }
+    return helping.length === 0 || !this.#members.some(hasTime) ? helping : []
   }
 
   /** The provers that this node knows, including itself. */
@@ -274,12 +283,14 @@ export class Planner<P extends Piece> {
    */
   decide(now: number): Plan<P> {
     this.#advance(now)
+    if (this.#running.size > 0) this.#trials.worked(now)
     const stop: Array<{ readonly atom: Atom<P>; readonly why: Stopped }> = this.#dropped.map((atom) => ({ atom, why: "superseded" }))
     this.#dropped = []
     for (const [key, running] of this.#running) {
       const { atom } = running
-      const why = this.#open.has(atom) ? (this.#yields(running, now) ? "yielded" : undefined) : "superseded"
+      const why = this.#whyToStop(running, now)
       if (why === undefined) continue
+      if (isTrial(running)) this.#trials.ended(false)
       this.#running.delete(key)
       stop.push({ atom, why })
     }
@@ -289,13 +300,11 @@ export class Planner<P extends Piece> {
     const makesWay = this.#makesWay
     const available = free + makesWay.length
     if (available > 0) {
-      const left = new Map<AtomKey, number>()
-      for (const { atom, reason, take } of this.#choose(now, available)) {
-        if (reason._tag === "LeftTo") {
-          const since = this.#leftSince.get(atomKey(atom)) ?? now
-          left.set(atomKey(atom), since)
-          this.#peers.leftTo(reason.holder, since, now)
+      for (const { atom, dueAt = now, reason, take } of this.#choose(now, makesWay)) {
+        for (const [prover, since] of this.#left.late(atom, now) ?? []) {
+          if (reason._tag !== "InFlight") this.#peers.missed(prover, since)
         }
+        if (reason._tag === "LeftTo") this.#left.leave(atom, reason.holder, dueAt, now)
         if (!take) continue
         if (start.length >= free) {
           const stopped = reason._tag === "Overdue" ? undefined : makesWay.pop()
@@ -307,9 +316,8 @@ export class Planner<P extends Piece> {
         if (start.length === available) break
       }
       for (const running of start) this.#running.set(atomKey(running.atom), running)
-      this.#leftSince = left
+      this.#left.decided()
     }
-    this.#idleSince = this.available > 0 ? this.#idleSince ?? now : undefined
     return { start, stop }
   }
 
@@ -322,15 +330,15 @@ export class Planner<P extends Piece> {
   explain(now: number, most: number): ReadonlyArray<Decision<P>> {
     this.#advance(now)
     const decisions = new Map<AtomKey, Decision<P>>()
-    for (const decision of this.#choose(now, this.free)) {
+    for (const decision of this.#choose(now, [])) {
       const key = atomKey(decision.atom)
       if (decisions.size < most || decisions.has(key)) decisions.set(key, decision)
     }
     return [...decisions.values()]
   }
 
-  #choose(now: number, free: number): Iterable<Decision<P>> {
-    const [situation, { own }] = [this.#situation(now, free), this.#settings]
+  #choose(now: number, makesWay: ReadonlyArray<Range>): Iterable<Decision<P>> {
+    const [situation, { own }] = [this.#situation(now, makesWay), this.#settings]
     return own?.exist() ? ownFirst(this.#strategy, situation, this.forest, own) : this.#strategy.choose(situation)
   }
 
@@ -342,6 +350,15 @@ export class Planner<P extends Piece> {
     this.#rendezvous = new Rendezvous(members)
   }
 
+  /** A trial goes on beside another prover's proof, for as long as a near equal of the fastest prover would need. */
+  #whyToStop(running: RunningAtom<P>, now: number): Stopped | undefined {
+    const { atom, since } = running
+    if (this.#open.has(atom)) return this.#yields(running, now) ? "yielded" : undefined
+    if (!isTrial(running) || atom.from < this.forest.tip) return "superseded"
+    const soonest = Math.min(...this.#members.map(({ prover }) => this.#peers.expected(atom, prover)))
+    return now - since > nearEqual * soonest ? "superseded" : undefined
+  }
+
   /** Whether a peer works on the same and this node is the one to stop. What is half done is worth ending, and help goes on beside the peer. */
   #yields(running: RunningAtom<P>, now: number): boolean {
     const { atom, reason, since } = running
@@ -349,24 +366,51 @@ export class Planner<P extends Piece> {
     if (!this.#strategy.listens || reason._tag === "Overdue" || (now - since) / this.#peers.expected(atom) > 0.5) return false
     // A peer knows only the time of this node's hint. If each compared that with its own start, both could be first.
     const me = { prover: this.#settings.me.prover, since: Math.max(this.#announcedAt.get(running) ?? since, since) }
-    return this.#peers.claims(atom, now).some((other) => other.turn === undefined && goesOn(atom, other, me, this.#rules.grace))
+    const { grace } = this.#rules
+    const isAsGood = ({ endsAt, prover }: Claim): boolean => {
+      if (this.#settings.isPreferred?.(atom, prover)) return true
+      return this.#peers.countsAsMuch(prover) && !isMuchLater(endsAt - since, this.#peers.expected(atom), grace)
+    }
+    return this.#peers.claims(atom, now).some((other) => other.turn === undefined && isAsGood(other) && goesOn(atom, other, me, grace))
   }
 
-  #situation(now: number, free: number): PlanningSituation<P> {
+  /** Peers believe in only one of this node's workers until its first proof. All must play the same queue, so it does, too. */
+  #provers(now: number, makesWay: ReadonlyArray<Range>): ReadonlyArray<Workers> {
+    const [me, ...others] = this.#members as [Member, ...Array<Member>]
+    const pace = this.#peers.paceOf(me.prover)
+    const restOf = ({ atom, reason, since }: RunningAtom<P>): number => {
+      // The forest no longer has the gas of a settled block.
+      return Math.abs(since + (reason._tag === "Turn" ? pace : this.#peers.expected(atom)) - now)
+    }
+    const rests = this.running.filter(({ atom }) => !makesWay.includes(atom)).map(restOf).sort((a, b) => a - b)
+    const all = [...Array<number>(this.free + makesWay.length).fill(0), ...rests].slice(0, this.#capacity)
+    const waits = me.capacity === this.#capacity ? all : [rests.reduce((sum, rest) => sum + rest, 0)]
+    return [{ ...me, pace, waits }, ...others.flatMap((member) => this.#peers.workersOf(member, now) ?? [])]
+  }
+
+  #job(atom: Atom<P>, now: number): Job {
+    const size = this.#peers.sizeOf(atom)
+    const running = this.#running.get(atomKey(atom))
+    const claims = this.#peers.claims(atom, now)
+    const ends = claims.map(({ endsAt, prover }) => this.#settings.isPreferred?.(atom, prover) ? now : endsAt)
+    if (running !== undefined) ends.push(running.since + this.#peers.expected(atom))
+    const late = this.#left.late(atom, now)
+    const delayOf = late && ((prover: Address): number => now - (late.get(prover) ?? now))
+    return { atom, size, rest: ends.length === 0 ? undefined : Math.min(...ends) - now, delayOf }
+  }
+
+  #situation(now: number, makesWay: ReadonlyArray<Range>): PlanningSituation<P> {
     const { isQuarantined, leaves, me, passesOver } = this.#settings
     return {
       now,
       me: me.prover,
-      free,
-      idleSince: this.#idleSince,
       rendezvous: this.#rendezvous,
       grace: this.#rules.grace,
-      idle: () => this.#idle,
-      usualTime: this.#peers.usualTime,
-      isBusy: (prover) => this.#peers.isBusy(prover, now),
+      provers: () => this.#provers(now, makesWay),
+      needsTrial: (fastest) => this.running.length === 0 && this.#trials.isDue(fastest, now),
       atoms: (horizon) => this.#open.next(horizon, this.#rendezvous.capacity),
-      leftSince: (range) => this.#leftSince.get(atomKey(range)) ?? now,
-      claim: (range) => this.#peers.claims(range, now)[0],
+      job: (atom) => this.#job(atom, now),
+      claims: (range) => this.#peers.claims(range, now),
       obstacle: (atom) => {
         const running = this.#running.get(atomKey(atom))
         if (running !== undefined) return { _tag: "Running", since: running.since }

@@ -59,7 +59,7 @@ export class Rendezvous {
   readonly members: ReadonlyArray<Member>
   /** The members' total capacity, which is the number of atoms in a round. */
   readonly capacity: number
-  readonly #hashes: ReadonlyArray<number>
+  readonly #hashes: ReadonlyMap<Address, number>
   /** Holders by level and round, as indices of members. */
   readonly #rounds: Array<Map<number, Uint16Array>> = []
 
@@ -67,7 +67,7 @@ export class Rendezvous {
   constructor(members: ReadonlyArray<Member>) {
     this.members = [...members].sort((a, b) => (a.prover < b.prover ? -1 : 1))
     this.capacity = members.reduce((sum, { capacity }) => sum + capacity, 0)
-    this.#hashes = this.members.map(({ prover }) => hash(prover))
+    this.#hashes = new Map(members.map(({ prover }) => [prover, hash(prover)]))
   }
 
   /** The prover to which an atom is assigned. */
@@ -85,8 +85,20 @@ export class Rendezvous {
     return this.members[holders[index - round * this.capacity]!]!.prover
   }
 
+  /** The one of some candidates that gets an atom: its holder, or else the one with the highest score. */
+  choose<C>(atom: Atom, candidates: ReadonlyArray<C>, memberOf: (candidate: C) => Member): C {
+    if (candidates.length === 1) return candidates[0]!
+    const holder = this.holder(atom)
+    const holding = candidates.find((candidate) => memberOf(candidate).prover === holder)
+    if (holding !== undefined) return holding
+    const place = placeOf(atom)
+    const scores = candidates.map(memberOf).map(({ capacity, prover }) => weigh(this.#hashes.get(prover)!, capacity, place))
+    return candidates[scores.indexOf(Math.max(...scores))]!
+  }
+
   #match(level: number, round: number): Uint16Array {
     const left = this.members.map(({ capacity }) => capacity)
+    const hashes = this.members.map(({ prover }) => this.#hashes.get(prover)!)
     const holders = new Uint16Array(this.capacity)
     for (let position = 0; position < this.capacity; position++) {
       const place = { level, index: round * this.capacity + position }
@@ -94,7 +106,7 @@ export class Rendezvous {
       let bestScore = Number.NEGATIVE_INFINITY
       for (let i = 0; i < left.length; i++) {
         if (left[i]! === 0) continue
-        const score = weigh(this.#hashes[i]!, this.members[i]!.capacity, place)
+        const score = weigh(hashes[i]!, this.members[i]!.capacity, place)
         if (score > bestScore) [best, bestScore] = [i, score]
       }
       holders[position] = best

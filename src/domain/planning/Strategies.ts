@@ -2,10 +2,10 @@
  * The strategies for choosing the next work (OC-3).
  */
 import type { Piece } from "../forest/Forest.ts"
-import type { Address } from "../Hash.ts"
 import type { Atom } from "./Atom.ts"
+import { Forecast, nearEqual, type Workers } from "./Forecast.ts"
 import type { Claim } from "./Peers.ts"
-import { comeBefore, type Member } from "./Rendezvous.ts"
+import { comeBefore } from "./Rendezvous.ts"
 import type { Decision, PlanningSituation, Reason, Strategy, StrategyName } from "./Strategy.ts"
 
 /** The horizon within which blocks come before merges, in rounds of all provers. */
@@ -14,10 +14,10 @@ const horizonRounds = 4
 const inFlight = ({ expiresAt, prover, since }: Claim): Reason => ({ _tag: "InFlight", prover, since, expiresAt })
 
 /** The reason not to take an atom, for a strategy that considers peers. */
-const hindrance = <P extends Piece>({ claim, obstacle }: PlanningSituation<P>, atom: Atom<P>): Reason | undefined => {
+const hindrance = <P extends Piece>({ claims, obstacle }: PlanningSituation<P>, atom: Atom<P>): Reason | undefined => {
   const found = obstacle(atom)
   if (found !== undefined) return found
-  const claimed = claim(atom)
+  const [claimed] = claims(atom)
   return claimed === undefined ? undefined : inFlight(claimed)
 }
 
@@ -44,88 +44,58 @@ const criticalPath: Strategy = {
   }
 }
 
-/** An atom that this node leaves to another prover for now. */
-interface Left<P extends Piece> {
-  readonly atom: Atom<P>
-  /** The prover to which it is assigned. */
-  readonly holder: Address
+/** Whether it is this node's turn to help with an overdue atom. It may be hard for every prover, so helpers come one by one. */
+const helps = <P extends Piece>(situation: PlanningSituation<P>, atom: Atom, provers: ReadonlyArray<Workers>): boolean => {
+  const { me, now } = situation
+  const claims = situation.claims(atom)
+  const { overdueAt, prover: holder, since, turn = 0 } = claims[0]!
+  // Earlier helpers keep their ranks, or the next one would take the same turn.
+  const failing = new Set(claims.filter((claim) => claim.since < overdueAt).map(({ prover }) => prover))
+  const able = provers.filter(({ pace, prover }) => pace <= now - since && prover !== holder && !failing.has(prover))
+  return able[0]?.prover === me && comeBefore(me, atom, able, holder) === turn % able.length
 }
 
-/**
- * Whether this node takes a busy holder's block at once, before later blocks of its own. Then blocks are proven in their order, as by one
- * queue. It is safe only if workers become free so seldom that each hears what the one before has taken.
- */
-const takesInOrder = <P extends Piece>(situation: PlanningSituation<P>, { atom, holder }: Left<P>): boolean => {
-  const { grace, idle, isBusy, me, rendezvous, usualTime = 0 } = situation
-  return atom.kind === "block" && usualTime / rendezvous.capacity >= 2 * grace && isBusy?.(holder) === true &&
-    comeBefore(me, atom, idle(), holder) === 0
+const leftTo = ({ pace, prover: holder }: Workers, own: Workers): Reason => {
+  const slowness = Math.floor(10 * own.pace / pace) / 10
+  return own.pace > nearEqual * pace ? { _tag: "LeftTo", holder, slowness } : { _tag: "LeftTo", holder }
 }
 
-/**
- * Takes the atoms that are assigned to this node by rendezvous, the most critical first. Others are left to their holders, unless these
- * fall two rounds behind, or {@link takesInOrder} holds.
- *
- * An idle node helps with atoms whose holders are busy, that idle holders do not start, or that a peer has claimed for too long. Helpers
- * start one after the other, so that the next one hears of the first. So every atom is taken eventually, however many provers die or lie.
- */
+/** Takes what the forecast gives to this node. With time to spare, it then helps with overdue atoms, or measures its pace. */
 const rendezvous: Strategy = {
   name: "rendezvous",
   listens: true,
   choose: function*<P extends Piece>(situation: PlanningSituation<P>) {
-    const { free, grace, idleSince, me, now } = situation
+    const { grace, me, now } = situation
     const { capacity, members } = situation.rendezvous
-    let left: ReadonlyArray<Left<P>> = []
+    const forecast = new Forecast(situation.provers(), situation.rendezvous, grace)
+    const own = forecast.provers[0]!
     const overdue: Array<Decision<P>> = []
-    let wanted = 0
-
-    /** Takes over atoms if enough helpers may have started. Returns the atoms that are still left to their holders. */
-    const help = function*(
-      atoms: ReadonlyArray<Left<P>>,
-      among: ReadonlyArray<Member>,
-      helpers: (one: Left<P>) => number
-    ): Generator<Decision<P>, ReadonlyArray<Left<P>>> {
-      const rest: Array<Left<P>> = []
-      for (const one of atoms) {
-        const { atom, holder } = one
-        const allowed = helpers(one)
-        if (allowed > 0 && comeBefore(me, atom, among, holder) < allowed) {
-          wanted++
-          yield { atom, take: true, reason: { _tag: "Helps", holder } }
-        } else rest.push(one)
-      }
-      return rest
-    }
+    let trial: Decision<P> | undefined
 
     for (const atom of situation.atoms(horizonRounds * capacity)) {
       const obstacle = situation.obstacle(atom)
-      const claim = obstacle === undefined ? situation.claim(atom) : undefined
-      const holder = situation.rendezvous.holder(atom)
+      const isOpen = obstacle === undefined || obstacle._tag === "Running"
+      const bid = isOpen ? forecast.deal(situation.job(atom)) : undefined
+      const [claim] = obstacle === undefined ? situation.claims(atom) : []
       if (obstacle !== undefined) yield { atom, take: false, reason: obstacle }
-      else if (claim !== undefined) {
-        const isMyTurn = claim.turn !== undefined && comeBefore(me, atom, members, claim.prover) === claim.turn % (members.length - 1)
-        if (isMyTurn) overdue.push({ atom, take: true, reason: { _tag: "Overdue", holder: claim.prover } })
-        yield { atom, take: false, reason: inFlight(claim) }
-      } else if (holder !== me && takesInOrder(situation, { atom, holder })) {
-        wanted++
-        yield { atom, take: true, reason: { _tag: "Helps", holder } }
-      } else if (holder !== me) {
-        left = [...left, { atom, holder }]
-        yield { atom, take: false, reason: { _tag: "LeftTo", holder } }
-      } else {
-        if (atom.kind === "block" && left.length > 0 && left[0]!.atom.to <= atom.to - 2 * capacity) {
-          const roundsLate = ({ atom: late }: Left<P>) => Math.floor((atom.to - late.to) / capacity) - 1 - (late.kind === "merge" ? horizonRounds : 0)
-          left = yield* help(left, members, roundsLate)
+      else if (bid === undefined) {
+        const holder = claim!.prover
+        if (claim!.turn !== undefined && helps(situation, atom, forecast.provers)) overdue.push({ atom, take: true, reason: { _tag: "Overdue", holder } })
+        // Within the grace period, the peer could take the trial for a collision, and give way.
+        if (atom.kind === "block" && now - claim!.since > grace) {
+          trial = { atom, take: true, reason: { _tag: "Overdue", holder, isTrial: true } }
         }
-        wanted++
-        yield { atom, take: true, reason: { _tag: "Assigned", provers: members.length } }
+        yield { atom, take: false, reason: inFlight(claim!) }
+      } else if (bid.workers !== own) yield { atom, take: false, reason: leftTo(bid.workers, own), dueAt: now + bid.begins }
+      else if (claim !== undefined) yield { atom, take: true, reason: { _tag: "Helps", holder: claim.prover, overtakes: true } }
+      else {
+        const holder = situation.rendezvous.holder(atom)
+        yield { atom, take: true, reason: holder === me ? { _tag: "Assigned", provers: members.length } : { _tag: "Helps", holder } }
       }
     }
-    if (idleSince === undefined || wanted >= free) return
-    const idle = situation.idle()
-    // An idle node does not wait for busy holders, once it has been idle for long enough.
-    const leftSince = ({ atom, holder }: Left<P>) => situation.leftSince(atom) - (idle.some(({ prover }) => prover === holder) ? 0 : grace)
-    yield* help(left, idle, (one) => Math.floor((now - Math.max(idleSince, leftSince(one))) / grace))
     yield* overdue
+    const { fastest } = forecast
+    if (trial !== undefined && overdue.length === 0 && own.pace > nearEqual * fastest && situation.needsTrial(fastest)) yield trial
   }
 }
 

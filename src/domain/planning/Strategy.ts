@@ -7,8 +7,9 @@ import type { Piece } from "../forest/Forest.ts"
 import { Address } from "../Hash.ts"
 import type { PassedOver } from "./ReservationPrice.ts"
 import { type Atom, type Range } from "./Atom.ts"
+import type { Job, Workers } from "./Forecast.ts"
 import type { Claim } from "./Peers.ts"
-import type { Member, Rendezvous } from "./Rendezvous.ts"
+import type { Rendezvous } from "./Rendezvous.ts"
 import { shortAmount } from "../Ether.ts"
 import { rangeText, type Unit } from "../BatchWords.ts"
 
@@ -20,10 +21,13 @@ export const Reason = Schema.TaggedUnion({
   Critical: {},
   /** Taken: rendezvous assigned it to this node, among this number of provers. */
   Assigned: { provers: Schema.Int },
-  /** Taken: its holder does not start it, and this node is the next helper. */
-  Helps: { holder: Address },
-  /** Taken: a peer has claimed it for much longer than its proof should take, and this node is the next helper. */
-  Overdue: { holder: Address },
+  /** Taken: this node finishes it clearly sooner than its holder, which has begun it if this node `overtakes`. */
+  Helps: { holder: Address, overtakes: Schema.optionalKey(Schema.Boolean) },
+  /**
+   * Taken beside a peer that works on it. Either that takes much longer than it should, and this node is the next helper, or this node
+   * measures its own pace.
+   */
+  Overdue: { holder: Address, isTrial: Schema.optionalKey(Schema.Boolean) },
   /** Taken: this node had started it before this planner. */
   Begun: {},
   /** Taken although it is proven, because this node's own proof earns the redundancy share (RW-4). */
@@ -40,8 +44,8 @@ export const Reason = Schema.TaggedUnion({
   Running: { since: Schema.Finite },
   /** Skipped: a peer works on it and is trusted until `expiresAt`. */
   InFlight: { prover: Address, since: Schema.Finite, expiresAt: Schema.Finite },
-  /** Skipped: rendezvous assigned it to another prover. */
-  LeftTo: { holder: Address },
+  /** Skipped: it goes to another prover. `slowness` is set if this node takes so many times as long, and is no near equal. */
+  LeftTo: { holder: Address, slowness: Schema.optionalKey(Schema.Finite) },
   /** Skipped: its pay is below the reservation price. Both are in wei. */
   DoesNotPay: { pays: Wei, asked: Wei },
   /** Skipped: it is quarantined (ND-4). */
@@ -61,8 +65,9 @@ export const explain = (reason: Reason): string => {
     case "Assigned":
       return reason.provers === 1 ? "no other prover is known" : `it is this node's among ${reason.provers} provers`
     case "Helps":
-      return `${reason.holder} has not started it`
+      return reason.overtakes ? `${reason.holder} would finish it much later` : `${reason.holder} has not started it`
     case "Overdue":
+      if (reason.isTrial) return `this node measures its speed beside ${reason.holder}`
       return `${reason.holder} is overdue with it`
     case "Begun":
       return "it was begun already"
@@ -81,7 +86,8 @@ export const explain = (reason: Reason): string => {
     case "InFlight":
       return `${reason.prover} works on it`
     case "LeftTo":
-      return `it is left to ${reason.holder} for now`
+      if (reason.slowness === undefined) return `it is left to ${reason.holder} for now`
+      return `it is left to ${reason.holder}, because this node's proofs take at least ${reason.slowness} times as long`
     case "DoesNotPay":
       return `it pays ${shortAmount(reason.pays)}, and the reservation price is ${shortAmount(reason.asked)}`
     case "Quarantined":
@@ -97,6 +103,8 @@ export interface Decision<P extends Piece = Piece> {
   /** Whether this node should take it as soon as a worker is free. */
   readonly take: boolean
   readonly reason: Reason
+  /** When the peer to which it is left should begin. */
+  readonly dueAt?: number
 }
 
 export const describeDecision = ({ atom, reason }: Decision, unit: Unit): string => `${rangeText(atom, unit)}: ${explain(reason)}`
@@ -105,10 +113,6 @@ export const describeDecision = ({ atom, reason }: Decision, unit: Unit): string
 export interface PlanningSituation<P extends Piece = Piece> {
   readonly now: number
   readonly me: Address
-  /** Number of idle workers. */
-  readonly free: number
-  /** Since when a worker has been idle although this node looked for work. Undefined while all are busy. */
-  readonly idleSince: number | undefined
   /**
    * The unproven atoms, the most critical first: blocks within the horizon, then merges within it, smallest first, then later blocks. The
    * list ends some rounds ahead, however many blocks wait.
@@ -116,20 +120,18 @@ export interface PlanningSituation<P extends Piece = Piece> {
    * @param horizon number of blocks, counted from the first window that has no single proof yet
    */
   readonly atoms: (horizon: number) => Iterable<Atom<P>>
-  /** Since when an atom has been left to its holder, or now if it is new. */
-  readonly leftSince: (range: Range) => number
+  /** What a forecast needs to know of an atom. */
+  readonly job: (atom: Atom<P>) => Job
   /** Why this node cannot take an atom, independent of other provers: it is running, does not pay, or is quarantined. */
   readonly obstacle: (atom: Atom<P>) => Reason | undefined
-  /** The trusted claim of a peer. If there are several, the least overdue one. */
-  readonly claim: (range: Range) => Claim | undefined
+  /** The trusted claims of peers, the oldest first. */
+  readonly claims: (range: Range) => ReadonlyArray<Claim>
   /** The known provers, including this node, and the assignment of atoms. */
   readonly rendezvous: Rendezvous
-  /** The members that report spare capacity, and this node. */
-  readonly idle: () => ReadonlyArray<Member>
-  /** How long this node's proofs usually take. Undefined before its first one. */
-  readonly usualTime?: number | undefined
-  /** Whether all workers of a peer are busy, and none of them is expected to finish about now. */
-  readonly isBusy?: (prover: Address) => boolean
+  /** The provers that are waited for, this node first. Each call gives new ones. */
+  readonly provers: () => ReadonlyArray<Workers>
+  /** Whether this node should measure its pace, if the fastest prover has this one. */
+  readonly needsTrial: (fastest: number) => boolean
   /** How long to wait for a holder before others help, and between one helper and the next. */
   readonly grace: number
 }

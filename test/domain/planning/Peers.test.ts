@@ -25,7 +25,7 @@ const watch = (begunAt?: number) => {
   const proven = new Set<number>()
   const peers = new Peers({ prover: me, capacity: 4 }, [], defaultHintRules, {
     isOpen: ({ to }: Range) => !proven.has(to),
-    proverGas: ({ to }: Range) => to === heavy ? 100n * BigInt(weight) : 100n,
+    taskOf: ({ to }: Range) => to === heavy ? 100 * weight : 100,
     begunAt: () => begunAt
   }, 0)
   const says = (who: typeof alice, now: number, blocks: ReadonlyArray<number>, capacity = Math.max(blocks.length, 1), expiresAt = now + lifetime) =>
@@ -140,6 +140,20 @@ describe("OC-3: credit", () => {
     assert.deepStrictEqual(present(104 * usual), [me])
   })
 
+  it("a slow prover pays nothing for being overtaken in time, however often", () => {
+    const { delivers, insists, present, proves, says } = watch()
+    says(alice, 0, [])
+    insists(alice, 1, 8 * usual + 1, [1])
+    delivers(alice, 8 * usual + 1, 1)
+    for (let to = 10; to < 40; to++) {
+      const now = to * 5 * usual
+      insists(alice, now, now + 3 * usual, [to])
+      says(bob, now + 3 * usual - 1, [])
+      proves(bob, now + 3 * usual, to)
+      assert.include(present(now + 4 * usual), alice)
+    }
+  })
+
   it("one that helps another pays nothing when a third one is faster", () => {
     const { delivers, hears, says } = watch()
     for (let now = 0; now <= newcomer; now += lifetime / 3) {
@@ -193,10 +207,10 @@ describe("OC-3: credit", () => {
 
   it("a prover that has time and does not begin what is its own is not waited for, until it delivers", () => {
     const { delivers, peers, says } = watch()
-    says(alice, 0, [], 1)
-    peers.leftTo(alice, 0, 2 * grace)
-    assert.isTrue(peers.isIdle(alice))
-    peers.leftTo(alice, 0, 2 * grace + 1)
+    says(alice, 1, [], 1)
+    peers.missed(alice, 0)
+    assert.isTrue(peers.isIdle(alice), "it was busy when the atom was due")
+    peers.missed(alice, 1)
     assert.isFalse(peers.isIdle(alice))
     delivers(alice, 3 * grace, 1)
     assert.isTrue(peers.isIdle(alice))
@@ -227,8 +241,8 @@ describe("OC-3: overdue claims", () => {
     }
   })
 
-  it("a slower prover is given the time that it needs, up to three times what this node takes", () => {
-    for (const [slowness, after] of [[1.5, 1.5 * overdue], [10, 3 * usual]] as const) {
+  it("a slower prover is given the time that it needs", () => {
+    for (const [slowness, after] of [[1.5, 1.5 * overdue], [10, 10 * overdue]] as const) {
       const { delivers, insists, turn } = watch()
       delivers(me, usual, 999, 0)
       delivers(alice, 0, 5)

@@ -54,15 +54,15 @@ describe("OC-3: what a planner starts", () => {
       const nodes = members.map((me) => planner({ me, peers: members, blocks: 0 }))
       const starts: Array<[number, number]> = []
       const { grace } = defaultHintRules
-      for (let now = 0; now <= 20_000 + 3 * grace; now += 500) {
+      for (let now = 0; now <= 20_000 + 5 * grace; now += 500) {
         nodes.forEach((node, i) => {
           if (now % 10_000 === 0) nodes.forEach((other) => other.hear(hintOf(members[i]!.prover, [], now), now))
           if (now === 20_000) node.append(1n)
           for (const _ of node.decide(now).start) starts.push([i, now])
         })
       }
-      // The holder says that it has time: after two graces it is not waited for any more.
-      assert.deepStrictEqual(starts.map(([, now]) => now), [0, grace, 2 * grace, 2 * grace + 500].map((after) => 20_000 + after))
+      // Each says that it has time. A grace period later, the others do not wait for it any more.
+      assert.deepStrictEqual(starts.map(([, now]) => now), [0, 1, 2, 3].map((place) => 20_000 + place * (grace + 500)))
       assert.sameMembers(starts.map(([i]) => i), [0, 1, 2, 3])
     }
   })

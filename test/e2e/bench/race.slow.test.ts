@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { allKnowing, blockStream, earliestProven, harshKillers, lagsOf, measuredKillers, quantile, type StreamOptions } from "../../../bench/BlockStream.ts"
+import { drawFleet, playFleet } from "../../../bench/Fleets.ts"
 import { backlog, necessaryRanges, race, type RaceOptions } from "../../../bench/RaceModel.ts"
 
 const run = (options: Partial<RaceOptions>) =>
@@ -136,8 +137,66 @@ describe("OC-3: blocks of unequal cost that arrive one by one", () => {
       { liars: 3, lie: "trusted" },
       { liars: 3, lie: "oldest" },
       { liars: 3, lie: "accomplices" },
-      { liars: 3, lie: "changing" }
+      { liars: 3, lie: "changing" },
+      { liars: 3, lie: "stalling" },
+      { liars: 3, lie: "boasting" },
+      { liars: 3, lie: "withdrawing" }
     ]
     for (const fault of faults) assert.isAtMost(Math.max(...lagsOf(blocks, run({ capacities: equal(10), blocks, ...fault }).provenAt).settleable), 180)
+  })
+})
+
+describe("OC-3: provers of unequal speed", () => {
+  const every = (pace, blocks = 240) => blockStream({ seed: "unequal", blocks, pace })
+
+  const expectNearQueue = (fleet, stated?) => {
+    const { fallsBehind, median, p99, waste } = playFleet(fleet, stated)
+    assert.isFalse(fallsBehind)
+    assert.isAtMost(median, 1.25)
+    assert.isAtMost(p99, 1.5)
+    assert.isAtMost(waste, 0.1)
+  }
+
+  it("a rig and a farm of slow workers keep up together, and both prove", () => {
+    const blocks = every(12_000)
+    expectNearQueue({ seed: "farm", blocks, provers: [{ speed: 1, capacity: 1 }, { speed: 1 / 8, capacity: 8 }] })
+    assert.isAtLeast(Math.min(...run({ blocks, speeds: [1, 1 / 8], capacities: [1, 8] }).shares), blocks.length / 5)
+  })
+
+  it("three CPUs do not hold up three rigs, whatever the manifest states", () => {
+    const provers = [1, 1, 1, 1 / 500, 1 / 500, 1 / 500].map((speed) => ({ speed, capacity: 1 }))
+    for (const stated of [undefined, 1_500_000]) expectNearQueue({ seed: "cpus", blocks: every(12_000), provers }, stated)
+  })
+
+  it.each(["22", "25"])("the random fleet %s is as fast as a central queue", (seed) => expectNearQueue(drawFleet(seed, 450)))
+
+  it("near equals share at light load", () => {
+    const blocks = every(40_000, 150)
+    assert.isAtLeast(Math.min(...run({ blocks, speeds: [1, 0.85, 0.7], capacities: [1, 1, 1] }).shares), blocks.length / 5)
+  })
+
+  /** Two rigs keep up with ease. A third prover has another speed from the 60th block on. */
+  const changing = (from, to, length) => {
+    const blocks = every(20_000, length)
+    const result = run({ blocks, speeds: [1, 1, from], capacities: [1, 1, 1], changes: [{ at: blocks[60].arrivesAt, prover: 2, speed: to }] })
+    return { share: result.shares[2], lags: lagsOf(blocks, result.provenAt).settleable }
+  }
+
+  it("a fast newcomer gets its share within the time of 20 of its proofs", () => {
+    assert.isAtLeast(changing(0, 1, 76).share, 4)
+  })
+
+  it("a prover that has become fast is measured again", () => {
+    assert.isAtMost(changing(1 / 50, 1 / 50, 300).share, 0)
+    assert.isAtLeast(changing(1 / 50, 1, 300).share, 40)
+  })
+
+  it("a prover that has become slow soon holds up no more blocks", () => {
+    assert.isAtMost(Math.max(...changing(1, 1 / 50, 150).lags.slice(90)), 35)
+  })
+
+  it("a slow prover delays no merge", () => {
+    const race = (speeds) => run({ blocks: backlog(128), mergeUpTo: 16, speeds, capacities: speeds.map(() => 1) }).makespan
+    assert.isAtMost(race([1, 1, 1, 1 / 100, 1 / 100]), 1.1 * race([1, 1, 1]))
   })
 })
