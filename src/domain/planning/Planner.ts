@@ -262,9 +262,11 @@ export class Planner<P extends Piece> {
     return this.free + this.#makesWay.length
   }
 
-  /** Stops helping with a peer's block if another block has no prover. */
+  /** Stops helping with a peer's block if another block has no prover, unless that peer has never shown that it proves. */
   get #makesWay(): Array<Atom<P>> {
-    const helping = [...this.#running.values()].flatMap(({ atom, reason }) => reason._tag === "Overdue" ? [atom] : [])
+    const helping = [...this.#running.values()].flatMap(({ atom, reason }) => {
+      return reason._tag === "Overdue" && (reason.isTrial || this.#peers.countsAsMuch(reason.holder)) ? [atom] : []
+    })
     const hasTime = ({ prover }: Member): boolean => {
       return this.#peers.isIdle(prover) && this.#peers.paceOf(prover) <= nearEqual * this.#peers.paceOf(this.#settings.me.prover)
     }
