@@ -37,12 +37,12 @@ import { type ModelHost, startModelHost } from "./modelHost.ts"
 // Each test takes seconds. A hang must not cost the usual quarter of an hour.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 })
 
-const ports = operatorPorts(simulatedAccount(1), eager()).pipe(
-  Layer.provideMerge(modelRollup({ seed: "hosts", ledger: { length: 2, blockTime: Duration.millis(200) } }))
-)
+/** All hosts need the same one. Two that are built in different seconds have different blocks. */
+const sharedRollup = Layer.build(modelRollup({ seed: "hosts", ledger: { length: 2, blockTime: Duration.millis(200) } }))
 
-const controlHost = Effect.fnUntraced(function*(url: Redacted.Redacted<string>, name: string) {
+const controlHost = Effect.fnUntraced(function*(url: Redacted.Redacted<string>, name: string, rollup) {
   const scope = yield* Scope.fork(yield* Effect.scope)
+  const ports = Layer.provideMerge(operatorPorts(simulatedAccount(1), eager()), Layer.succeedContext(rollup))
   yield* startModelHost({
     name,
     database: url,
@@ -53,6 +53,7 @@ const controlHost = Effect.fnUntraced(function*(url: Redacted.Redacted<string>, 
     drainWithin: "1 second"
   }).pipe(
     Effect.provide(ModelProofs.layer({ capacity: 1, blockTime: () => Duration.millis(50) })),
+    Effect.provideService(CertificateCheck, checkCertificate),
     Scope.provide(scope)
   )
   return { stop: Scope.close(scope, Exit.void) }
@@ -99,7 +100,8 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
   it.effect("ND-2: every role answers from wherever it is, and on the other host when one stops", () =>
     Effect.gen(function*() {
       const url = yield* freshDatabase
-      const [a] = yield* Effect.forEach(["a", "b"], (name) => controlHost(url, name), { concurrency: 2 })
+      const rollup = yield* sharedRollup
+      const [a] = yield* Effect.forEach(["a", "b"], (name) => controlHost(url, name, rollup), { concurrency: 2 })
       const outside = yield* Layer.build(Layer.provideMerge(connectRoles, ClusterClient.layer(url, secret)))
       const ask = Effect.gen(function*() {
         yield* now(Context.get(outside, TreePlanner).changes())
