@@ -34,7 +34,7 @@ it.for([[1_280, "light"], [340, "dark"]])("is accessible and fits, %i px wide an
   const alarmed = () => ({ ...statusOf(changes), history, validator })
   const { complaints, page, says } = await open(alarmed, { viewport: { width, height: 900 }, colorScheme })
   await says("A revert is possible in 4 h 30 min")
-  expect(await page.locator(".alarms b").allInnerTexts()).toEqual(["Urgent", "Warning", "Warning"])
+  expect(await page.locator(".alarms b").allInnerTexts()).toEqual(["Urgent", "Urgent", "Warning"])
   expect(await page.getByRole("row").nth(1).innerText()).toMatch(/0x1111.*75 %.*25 h ago/s)
   expect(await page.locator(".way").innerText()).toMatch(/Head\s+21,000,130\s+Final.*Settled\s+21,000,104/s)
   expect(await page.locator(".waits").innerText()).toMatch(/was 3 h.*Planned: 1 h\s+Alarm: 2 h/s)
