@@ -230,7 +230,7 @@ export class Peers {
   }
 
   /**
-   * A merge was kept. It names only the provers of its blocks, so it counts as the work of whoever began it first.
+   * Records a kept merge. A merge names only the provers of its blocks, so it counts for the peer that began it first.
    *
    * @param began when this node began it
    */

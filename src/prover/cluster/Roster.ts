@@ -37,7 +37,7 @@ const Row = Schema.Struct({
 
 const hostOf = (row: typeof Row.Type): ReadonlyArray<ClusterHost> => {
   const { holds, name, now, saidAt, signedAt, takesJobs } = row
-  // An earlier version may run under the name of a host that has signed.
+  // A host that does not sign, such as one of 0.5.0, may take the name of a host that has signed.
   const signs = signedAt !== null && saidAt - signedAt < Duration.toMillis(usualInterval)
   const seenAt = signs ? signedAt : saidAt
   const isGone = now - seenAt > mostMissed * Duration.toMillis(signs ? interval : usualInterval)

@@ -49,7 +49,7 @@ export interface WatchOptions {
   readonly url: string
   /** The account from which this program pays for the rollup. */
   readonly account?: Address | undefined
-  /** The account that pays, whatever `join.json` says. */
+  /** The paying account. It overrides the account in `join.json`. */
   readonly payer?: Address | undefined
   /** Names beside `localhost` under which browsers reach the program. A validator is public, and answers to all. */
   readonly hostNames?: ReadonlyArray<string> | undefined
