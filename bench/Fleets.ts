@@ -3,11 +3,13 @@
  *
  * A fleet has 2 to 12 provers with 1 to 8 workers each, which need from 8 seconds to two hours for a usual block. A worker is *useful* if it
  * is at least a tenth as fast as the fastest. The load and the wasted part count only those. All provers start as strangers, so the first third
- * of the blocks is their warm-up, which has a figure of its own.
+ * of the blocks is their warm-up, which has a figure of its own. With merges, a lag runs from the last block of an update until the update has
+ * a single proof.
  */
 import { type SeededRandom, seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
 import { allKnowing, blockStream, lagsOf, quantile } from "./BlockStream.ts"
-import { type BlockToProve, race } from "./RaceModel.ts"
+import { mergingQueue } from "./MergingQueue.ts"
+import { type BlockToProve, mergeTime, race, type RaceOptions } from "./RaceModel.ts"
 import type { Bar, BenchOptions } from "./Report.ts"
 
 export interface FleetProver {
@@ -20,6 +22,9 @@ export interface Fleet {
   readonly seed: string
   readonly provers: ReadonlyArray<FleetProver>
   readonly blocks: ReadonlyArray<BlockToProve>
+  /** The blocks of an update, if proofs are merged. */
+  readonly mergeUpTo?: number
+  readonly planners?: RaceOptions["planners"]
 }
 
 /** Of the lags until a block can be settled, in seconds. */
@@ -64,6 +69,13 @@ export const drawFleet = (seed: string, blocks: number = 900): Fleet => {
   return { seed, provers, blocks: blockStream({ seed, blocks, pace }) }
 }
 
+/** The same provers, at the same load with the merges. */
+export const withMerges = (fleet: Fleet, mergeUpTo: number = 16): Fleet => {
+  const blocks = fleet.blocks.slice(0, fleet.blocks.length - fleet.blocks.length % mergeUpTo)
+  const stretch = 1 + (1 - 1 / mergeUpTo) * mergeTime * blocks.length / sum(blocks.map(({ work }) => work))
+  return { ...fleet, mergeUpTo, blocks: blocks.map((block) => ({ ...block, arrivesAt: Math.round(stretch * block.arrivesAt) })) }
+}
+
 const summaryOf = (blocks: ReadonlyArray<BlockToProve>, provenAt: ReadonlyArray<number>): Lags => {
   const lags = lagsOf(blocks, provenAt).settleable
   const third = Math.floor(lags.length / 3)
@@ -83,14 +95,16 @@ const summaryOf = (blocks: ReadonlyArray<BlockToProve>, provenAt: ReadonlyArray<
  *
  * @param stated the milliseconds that the manifest states for a proof
  */
-export const playFleet = ({ blocks, provers, seed }: Fleet, stated?: number): Outcome => {
+export const playFleet = ({ blocks, mergeUpTo = 0, planners, provers, seed }: Fleet, stated?: number): Outcome => {
   const workers = workersOf(provers)
-  const queues = workers.map((_, i) => summaryOf(blocks, allKnowing(blocks, workers.slice(0, i + 1))[1]!))
+  const awaited = mergeUpTo === 0 ? blocks : blocks.filter((_, i) => (i + 1) % mergeUpTo === 0)
+  const queueOf = (some: ReadonlyArray<number>) => mergeUpTo === 0 ? allKnowing(blocks, some)[1]! : mergingQueue(blocks, some, mergeUpTo)
+  const queues = workers.map((_, i) => summaryOf(awaited, queueOf(workers.slice(0, i + 1))))
   const bestFor = (figure: keyof Lags): Lags => queues.reduce((best, one) => one[figure] < best[figure] ? one : best)
   const speeds = provers.map(({ speed }) => speed)
   const capacities = provers.map(({ capacity }) => capacity)
-  const result = race({ seed, strategy: "rendezvous", blocks, mergeUpTo: 0, capacities, speeds, stated })
-  const lags = summaryOf(blocks, result.provenAt)
+  const result = race({ seed, strategy: "rendezvous", blocks, mergeUpTo, capacities, speeds, stated, planners })
+  const lags = summaryOf(awaited, mergeUpTo === 0 ? result.provenAt : result.wholeAt)
   const wasted = sum(result.wastedBy.filter((_, i) => speeds[i]! >= usefulPart * workers[0]!))
   return {
     lag: lags.median,
@@ -117,7 +131,8 @@ export const measureFleets = ({ progress, runs, seed }: BenchOptions): { readonl
     const stated = i % 2 === 0 ? undefined : sp1Stated
     const outcome = playFleet(fleet, stated)
     const further = drawProver(seededRandom("a further prover", fleet.seed))
-    return { ...outcome, withFurther: playFleet({ ...fleet, provers: [...fleet.provers, further] }, stated).lag / outcome.lag }
+    const withFurther = playFleet({ ...fleet, provers: [...fleet.provers, further] }, stated).lag / outcome.lag
+    return { ...outcome, withFurther, withMerges: playFleet(withMerges(fleet), stated) }
   })
   const ninth = (figure: "median" | "p99" | "warmUp" | "waste" | "withFurther"): number => quantile(played.map((one) => one[figure]), 0.9)
   const bars: ReadonlyArray<Bar> = [

@@ -1,7 +1,7 @@
 /**
  * Registered provers that try to make the honest ones lag, and know the planner's code. They see everything, at once. Each has one machine of its own.
  */
-import type { Range } from "../src/domain/planning/Atom.ts"
+import { blockAtom, type Range } from "../src/domain/planning/Atom.ts"
 
 /** What a liar knows. Times are in milliseconds. */
 export interface Scene {
@@ -32,6 +32,8 @@ export interface Move {
   readonly proves?: Range | undefined
   /** Proofs that it lets go, of those that it kept. */
   readonly publishes?: ReadonlyArray<Range>
+  /** Whether it keeps and publishes its proofs even if another prover was first. */
+  readonly duplicates?: boolean
 }
 
 const sameAs = (one: Range) => (other: Range) => other.from === one.from && other.to === one.to
@@ -129,6 +131,41 @@ const strategies = {
     proves: busy === undefined ? waiting.findLast((range) => !kept.some((one) => sameAs(range)(one.range))) : undefined,
     publishes: kept.filter(({ since }) => now - since >= 1_000).map(({ range }) => range)
   }),
+
+  /** Boasts with a single proof. Then it names only a block that is long proven, so that it seems fast, busy and free at once. */
+  ghost: () => {
+    let hasProven = false
+    return ({ kept, now, waiting }: Scene): Move => {
+      if (hasProven) return { claims: Array<Range>(64).fill(blockAtom(1)) }
+      const publishes = kept.filter(({ since }) => now - since >= 1_000).map(({ range }) => range)
+      hasProven = publishes.length > 0
+      const proves = kept.length > 0 || now < 30_000 ? undefined : waiting.at(-1)
+      return { claims: kept.map(({ range }) => range), proves, publishes, duplicates: true }
+    }
+  },
+
+  /** Names a block long before it exists, and proves it, so that it seems slow and honest. It never proves the next one. */
+  patient: () => {
+    let hasProven = false
+    return (scene: Scene): Move => {
+      if (hasProven) return { claims: [blockAtom(122)] }
+      hasProven = scene.kept.length > 0
+      return { claims: [blockAtom(60)], proves: scene.waiting.find(sameAs(blockAtom(60))), publishes: publishAll(scene), duplicates: true }
+    }
+  },
+
+  /** Proves three blocks. Then it claims every merge, and makes none. */
+  merging: () => {
+    let proofs = 0
+    return (scene: Scene): Move => {
+      const { busy, kept, waiting } = scene
+      const isMerge = ({ from, to }: Range) => to - from > 1
+      proofs += kept.length
+      if (proofs >= 3) return { claims: waiting.filter(isMerge), datedBack: 5_000, publishes: publishAll(scene), duplicates: true }
+      const work = busy?.range ?? waiting.findLast((range) => !isMerge(range))
+      return { claims: work === undefined ? [] : [work], proves: work, publishes: publishAll(scene), duplicates: true }
+    }
+  },
 
   /** Shows that it is slow, but not so slow that others overtake it. Then it claims the oldest block, and withdraws just before it is due. */
   withdrawing: () => {

@@ -35,6 +35,8 @@ export interface RaceOptions {
   readonly speeds?: ReadonlyArray<number>
   /** Provers whose speed changes, for the proofs that they begin from then on. One with the speed 0 is absent. */
   readonly changes?: ReadonlyArray<{ readonly at: number; readonly prover: number; readonly speed: number }>
+  /** The planners of the first honest provers, such as those of an older release. Default: this one's. */
+  readonly planners?: ReadonlyArray<typeof Planner | undefined> | undefined
   /** The milliseconds that the manifest states for a proof. */
   readonly stated?: number | undefined
   /** In the order of their numbers, from 1 on. */
@@ -43,6 +45,8 @@ export interface RaceOptions {
   readonly mergeUpTo: number
   /** How long a message takes, in milliseconds. */
   readonly latency?: number
+  /** How much longer a proof takes than a hint. */
+  readonly transit?: number
   /** Messages that are lost, in thousandths: a hint for good, a proof until it is asked for. */
   readonly loss?: number
   /** How many of the provers stop for good, and when, in milliseconds. One that hangs goes on saying that it works. */
@@ -58,6 +62,8 @@ export interface RaceResult {
   readonly strategy: StrategyName
   /** When each block was proven first. */
   readonly provenAt: ReadonlyArray<number>
+  /** With merges, when each window of `mergeUpTo` blocks had a single proof. */
+  readonly wholeAt: ReadonlyArray<number>
   /** From the start until everything was proven. */
   readonly makespan: number
   /** max(all necessary work / capacity, critical path): no plan ends earlier. */
@@ -79,6 +85,7 @@ export interface RaceResult {
 
 /** A proof of one of the blocks of a {@link backlog}, and every merge. */
 const proofTime = 10_000
+export const mergeTime = proofTime
 /** Time after which a prover has fetched a proof that it missed. */
 const repair = 10_000
 /** Time alone may change a plan: an idle prover looks again. */
@@ -158,7 +165,7 @@ export const race = (options: RaceOptions): RaceResult => {
   const racers = accounts.map((account, i): Racer => {
     const isLiar = i >= capacities.length
     const capacity = isLiar ? mostCapacity : capacities[i]!
-    const planner = new Planner<Piece>(
+    const planner = new (options.planners?.[i] ?? Planner)<Piece>(
       {
         me: { prover: account, capacity },
         strategy,
@@ -192,6 +199,7 @@ export const race = (options: RaceOptions): RaceResult => {
   const missing = new Set(necessaryRanges(blocks.length, mergeUpTo).map(atomKey))
   const necessaryWork = blocks.reduce((sum, { work }) => sum + work, 0) + (missing.size - blocks.length) * proofTime
   const provenAt = Array.from(blocks, () => 0)
+  const wholeAt: Array<number> = []
   const [usualTime, usualGas] = [quantile(blocks.map(({ work }) => work), 0.5), quantile(blocks.map(({ proverGas }) => Number(proverGas)), 0.5)]
   const timeOf = ({ from, to }: Range, { speed }: Racer) => Math.ceil((to - from === 1 ? blocks[to - 1]!.work : proofTime) / speed)
 
@@ -211,7 +219,7 @@ export const race = (options: RaceOptions): RaceResult => {
         look(racer)
       }
     }
-    queue.add(now + latency, deliver(receivers))
+    queue.add(now + latency + (isRepaired ? options.transit ?? 0 : 0), deliver(receivers))
     if (isRepaired && unlucky.length > 0) queue.add(now + latency + repair, deliver(unlucky))
   }
 
@@ -236,6 +244,7 @@ export const race = (options: RaceOptions): RaceResult => {
     if (missing.delete(key)) {
       racer.proven++
       if (to - from === 1) provenAt[to - 1] = now / 1_000
+      else if (to - from === mergeUpTo) wholeAt[from / mergeUpTo] = now / 1_000
     } else racer.wasted += took
     const piece: Piece = { id: ProofId.make(`0x${digest(racer.account, from, to)}`), from, to }
     // A merged proof names only the provers of its blocks.
@@ -332,13 +341,13 @@ export const race = (options: RaceOptions): RaceResult => {
       }
       for (const range of move.publishes ?? []) {
         kept = kept.filter((one) => one.range !== range)
-        if (missing.has(atomKey(range))) publish(liar, range)
+        if (missing.has(atomKey(range)) || move.duplicates) publish(liar, range)
       }
       if (move.proves !== undefined && busy === undefined) {
         const work = busy = { range: move.proves, since: now }
         queue.add(now + timeOf(work.range, liar), () => {
           busy = undefined
-          if (missing.has(atomKey(work.range))) kept = [...kept, { range: work.range, since: now }]
+          if (missing.has(atomKey(work.range)) || move.duplicates) kept = [...kept, { range: work.range, since: now }]
         })
       }
       queue.add(now + tick, step)
@@ -378,6 +387,7 @@ export const race = (options: RaceOptions): RaceResult => {
     provers: capacities.length,
     strategy,
     provenAt,
+    wholeAt,
     makespan: now / 1_000,
     lowerBound: lowerBound / 1_000,
     ratio: now / lowerBound,

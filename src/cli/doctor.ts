@@ -9,6 +9,7 @@ import type { Check } from "../prover/checks/Check.ts"
 import { allChecks } from "../prover/checks/NodeChecks.ts"
 import { configuration, nameConfiguration, readConfiguration } from "./configuration.ts"
 import { findingOf, report } from "./check/Findings.ts"
+import { shareChecks } from "./check/ShareCheck.ts"
 import * as Shared from "./sharedFlags.ts"
 
 const finding = <R>({ look, ...check }: Check<R>) => ({
@@ -24,8 +25,8 @@ export const doctor = Command.make(
   },
   Effect.fn(function*({ json, ...flags }) {
     const config = yield* readConfiguration(flags)
-    const checks = yield* allChecks(config)
-    const checking = report("docs/reference/conditions.md", checks.map(finding), json).pipe(nameConfiguration(flags))
+    const checks = [...(yield* allChecks(config)).map(finding), ...yield* shareChecks(flags)]
+    const checking = report("docs/reference/conditions.md", checks, json).pipe(nameConfiguration(flags))
     // A check says why the addresses cannot be read.
     const deployment = yield* Effect.orElseSucceed(readDeployment(config.l1.addressesFile), () => undefined)
     yield* deployment === undefined ? checking : withL1Client(checking, { url: config.l1.url, deployment })

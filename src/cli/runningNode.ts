@@ -42,7 +42,7 @@ export const publishedIn = Effect.fnUntraced(function*(data: string) {
 })
 
 /** The address of the configured node. Without a data folder, it is the usual one. */
-const published = Effect.fnUntraced(function*(given: Configuration) {
+export const published = Effect.fnUntraced(function*(given: Configuration) {
   const config = merged(yield* readConfigurationSources(given))
   const data = valueAt(config, "data")
   if (typeof data !== "string") return usualUrl

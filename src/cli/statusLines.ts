@@ -13,6 +13,7 @@ import { type Profit, totalGas } from "../domain/outbox/Profit.ts"
 import { moment } from "./output.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
+import { explainShare, explainSlowness } from "../domain/planning/WorkShare.ts"
 import { countOf } from "../domain/CountText.ts"
 
 const unknown = [dim("not known yet")]
@@ -42,11 +43,16 @@ const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArra
 
 const provingLines = ({ chain, node, work }: NodeState, now: number): ReadonlyArray<string> => {
   if (work === null) return section("proving", unknown)
-  const { hosts, idle, quarantined, running } = work
+  const { hosts, idle, quarantined, running, share } = work
+  const unit = unitFor(chain?.settledHeight)
   const { all, busy } = countWorkers(work)
   return section("proving", [
-    ...running.map((proof) => provingLine({ ...proof, kind: kindText(proof.kind, unitFor(chain?.settledHeight)) }, hosts.length > 1, now)),
+    ...running.map((proof) => provingLine({ ...proof, kind: kindText(proof.kind, unit) }, hosts.length > 1, now)),
     ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${asFarAsKnown(node, idle)}`)],
+    ...hosts.flatMap(({ name, slowness }) => slowness ? [dim(`${name} is ${slowness} times as slow as the fastest host`)] : []),
+    // A node that proves every block has nothing to learn from it.
+    ...share && share.proved < share.blocks ? [dim(explainShare(share, unit))] : [],
+    ...share?.slow ? [yellow(explainSlowness(share.slow, unit))] : [],
     ...quarantined === 0 ? [] : [yellow(`${countOf(quarantined, "job")} failed: lignum jobs list --state quarantined`)]
   ])
 }

@@ -1,5 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 import { stripVTControlCharacters } from "node:util"
+import { shareChecksOf } from "../../src/cli/check/ShareCheck.ts"
 import { statusLines } from "../../src/cli/statusLines.ts"
 import { openBook } from "../../src/domain/outbox/Profit.ts"
 import { sections } from "../../src/prover/api/sections.ts"
@@ -11,6 +13,17 @@ describe("lignum status", () => {
   it("does not count the slot for L1's proofs as a worker", () => {
     const work = { ...state.work, hosts: [{ name: "a", slots: 2, forUpdates: 1, busy: 0, draining: false }], running: [], idle: "no block waits" }
     assert.include(textOf({ ...state, work }, 100_000, 120), "1 of 1 workers idle")
+  })
+
+  it("and `doctor` say which part of the work a slow node can expect, and why", () => {
+    const share = { blocks: 100, proved: 3, slow: { pace: 1_500_000, fastest: 16_000 } }
+    const hosts = [{ name: "cpu", slots: 1, busy: 0, draining: false, slowness: 8.5 }]
+    const slow = { ...state, work: { ...state.work, hosts, share } }
+    const told = /expect about 3 % of the blocks: this node proved 3 of the last 100.*25 min or more for a block, and the fastest prover 16 s/s
+    assert.match(textOf(slow, 100_000, 200), told)
+    assert.include(textOf(slow, 100_000, 200), "cpu is 8.5 times as slow as the fastest host")
+    assert.match(Effect.runSync(shareChecksOf(slow)[0].caution).problem, told)
+    assert.isEmpty(shareChecksOf(state))
   })
 
   it("first says whether the node is well, or what its operator must do", () => {

@@ -26,6 +26,8 @@ const sameTime = 0.1
 export interface Workers extends Member {
   /** Its time for a usual block. */
   readonly pace: number
+  /** Whether that pace comes from a proof. If not, it may be far too short. */
+  readonly isTimed?: boolean
   /** When each of its workers is free, the soonest first. */
   readonly waits: Array<number>
 }
@@ -36,6 +38,8 @@ export interface Job {
   readonly size: number
   /** When the first of the provers that work on it should finish. Undefined if there is none. */
   readonly rest?: number | undefined
+  /** For how long a block's proof is not needed, because its update is not full yet. */
+  readonly slack?: number | undefined
   /** For how long a prover has failed to begin it. It is expected to need as long again. */
   readonly delayOf?: ((prover: Member["prover"]) => number) | undefined
 }
@@ -69,11 +73,12 @@ export class Forecast {
 
   /** Gives the next task to a prover, and books its worker. Undefined if the task stays with those that have begun it. */
   deal(job: Job): Bid | undefined {
-    const { atom, rest = Infinity } = job
+    const { atom, rest = Infinity, slack = 0 } = job
     const needed = atom.kind === "block" ? this.#earlier : 0
-    const isContested = rest > needed && isMuchLater(rest, this.fastest * job.size, this.#grace)
+    const isContested = rest > Math.max(needed, slack) && isMuchLater(rest, this.fastest * job.size, this.#grace)
     const bids = isContested ? this.#bids(job).filter(({ ends }) => isMuchLater(rest, ends, this.#grace)) : []
-    const chosen = bids.length === 0 ? undefined : this.#rendezvous.choose(atom, this.#inTime(bids, needed), ({ workers }) => workers)
+    const inTime = bids.length === 0 ? [] : this.#inTime(bids, needed, slack)
+    const chosen = inTime.length === 0 ? undefined : this.#rendezvous.choose(atom, inTime, ({ workers }) => workers)
     if (atom.kind === "block") this.#earlier = Math.max(this.#earlier, chosen?.ends ?? rest)
     if (chosen === undefined) return undefined
     const { pace, waits } = chosen.workers
@@ -93,12 +98,13 @@ export class Forecast {
    * Those that finish as soon as the first, and those that begin as soon and are its near equals, or finish before the
    * task is needed.
    */
-  #inTime(bids: ReadonlyArray<Bid>, needed: number): ReadonlyArray<Bid> {
+  #inTime(bids: ReadonlyArray<Bid>, needed: number, slack: number): ReadonlyArray<Bid> {
     const first = bids.reduce((best, bid) => bid.ends < best.ends ? bid : best)
     const margin = sameTime * (first.ends - first.begins) + this.#grace / 2
     return bids.filter(({ begins, ends, workers }) => {
       if (ends <= first.ends + margin) return true
-      return begins <= first.begins + margin && (workers.pace <= nearEqual * first.workers.pace || ends <= needed)
+      const canWait = ends <= needed || (workers.isTimed === true && ends <= slack)
+      return begins <= first.begins + margin && (workers.pace <= nearEqual * first.workers.pace || canWait)
     })
   }
 }

@@ -11,6 +11,8 @@ export const Idle = Schema.TaggedUnion({
   NoHost: {},
   /** Every host is about to stop and accepts no more jobs. */
   HostsStopping: {},
+  /** The idle hosts are much slower than the operator's others, which keep up. */
+  SlowHosts: {},
   /** Every block has a proof or is being proven here. */
   NothingWaits: {},
   /** The planner skips all open atoms. `reason` is that of the first one, which covers the blocks after `from` up to `to`. */
@@ -31,9 +33,11 @@ export const explainIdle = (idle: Idle, waiting = 0, unit: Unit = blockUnit): st
       return "no host proves at the moment"
     case "HostsStopping":
       return "every host is about to stop"
+    case "SlowHosts":
+      return "their hosts are slow, and get work only while the faster hosts cannot keep up"
     case "NothingWaits":
       if (waiting === 0) return `no ${unit.one} waits for a proof`
-      return "jobs wait, but each host pauses after a failure or cannot do them"
+      return "jobs wait, but each host pauses after a failure, cannot do them, or leaves them to a faster one"
     case "PassedOver":
       return `${rangeText(idle, unit)}: ${explain(idle.reason)}` + (idle.others === 0 ? "" : `; ${idle.others} more are skipped`)
   }

@@ -102,11 +102,16 @@ export class Leaders {
     return Math.ceil(readyAt + firstCall * this.#leadTime)
   }
 
+  /** The end of the lead. Any account may then send the update. */
+  endsAt({ seenAt }: Pick<LedWork, "seenAt">): number {
+    return seenAt + this.#leadTime
+  }
+
   /** The time from which this node may begin some work. It takes over even a shunned leader's run in the end. */
   beginsAt(work: LedWork): number {
     const leader = this.of(work.number) ?? this.#me
     if (leader === this.#me) return -Infinity
-    return Math.max(this.opensAt(work), this.shuns(leader, work.number) ? work.seenAt + this.#leadTime : -Infinity)
+    return Math.max(this.opensAt(work), this.shuns(leader, work.number) ? this.endsAt(work) : -Infinity)
   }
 
   /** The time from which this node uses another prover's proof. */
@@ -126,7 +131,7 @@ export class Leaders {
     if (number > this.#term.lastBlock) this.#term = { lastBlock: this.#termEnd(number), help: new Map() }
     const { help } = this.#term
     // After the lead, any account may have sent the update, even to frame the leader.
-    if (now >= seenAt + this.#leadTime) {
+    if (now >= this.endsAt({ seenAt })) {
       // The leader needs help after all, and users would wait for each of its runs.
       if (2 * paid > proofs) help.delete(leader)
       return

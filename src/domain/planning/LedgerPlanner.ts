@@ -13,14 +13,16 @@ import { type Address, BlockHash, toHex32 } from "../Hash.ts"
 import type { Proof, Statement } from "../Proof.ts"
 import { type PassedOver, passesOver, type PricedBlock, type WorkPolicy } from "./ReservationPrice.ts"
 import { type Atom, type AtomKey, atomKey, type BlockAtom, type MergeParts, type Range } from "./Atom.ts"
-import { idleBeside } from "./Idle.ts"
+import { Filling, type UpdateRule } from "./Filling.ts"
+import { type Idle, idleBeside } from "./Idle.ts"
+import { type ProvingHosts, workersFor } from "./OwnWorkers.ts"
 import type { Hint, HintRules } from "./Hint.ts"
-import { Planner, type RunningAtom, type Stopped } from "./Planner.ts"
+import { isTrial, Planner, type RunningAtom, type Stopped } from "./Planner.ts"
 import { PlannerView } from "./PlannerView.ts"
 import type { Member } from "./Rendezvous.ts"
 import { type LeafPayments, Sharing, sharingOf, type SharingSettings } from "./Sharing.ts"
 import type { Standing } from "./StandingBack.ts"
-import type { Reason, StrategyName } from "./Strategy.ts"
+import type { Decision, Reason, StrategyName } from "./Strategy.ts"
 
 export interface LedgerPlannerSettings {
   /** This node's account. */
@@ -40,6 +42,8 @@ export interface LedgerPlannerSettings {
   readonly sharing?: SharingSettings | undefined
   /** The most blocks to prove beyond a quarantined one. Default: all. */
   readonly beyondStop?: number | undefined
+  /** Default: an update waits for no further block. */
+  readonly updates?: UpdateRule | undefined
 }
 
 const usualSharing = sharingOf(defaultParameters, true)
@@ -61,12 +65,6 @@ export type PlannedBlock = Pick<Header, "ref" | "proverFees" | "proverGasUsed">
 interface OpenBlock {
   readonly ref: BlockRef
   readonly priced: PricedBlock
-}
-
-/** The data about proving hosts that planning needs. */
-export interface ProvingHosts {
-  /** Number of concurrent proofs. */
-  readonly capacity: number
 }
 
 /** Work whose job was in quarantine when this node last asked for it. */
@@ -108,6 +106,7 @@ export class LedgerPlanner {
   readonly #settings: LedgerPlannerSettings
   readonly #planner: Planner<KnownProof>
   readonly #sharing: Sharing
+  readonly #filling: Filling
   #tip = nowhere
   #head = nowhere
   /** The ledger's known blocks beyond the tip. */
@@ -118,6 +117,8 @@ export class LedgerPlanner {
   #stored = new Map<BlockHash, ReadonlyArray<Proof>>()
   readonly #quarantined = new Map<AtomKey, QuarantinedWork>()
   #hosts: ProvingHosts = { capacity: 1 }
+  /** The hosts' workers that the planner counts on. */
+  #workers = 1
   /** The price at the last decision, in wei per prover gas. */
   #reservationPrice = ProverPrice.make(0n)
   /** What the protocol reserve has for bonuses, in wei. */
@@ -132,6 +133,7 @@ export class LedgerPlanner {
   /** Has neither tip nor blocks until {@link startOver} is called. */
   constructor(settings: LedgerPlannerSettings, now: number) {
     this.#settings = settings
+    this.#filling = new Filling(settings.updates)
     const lateOnL1 = (number: number): number | undefined => {
       const since = this.#registeredAt(number)
       return since === undefined ? undefined : 1_000 * (Number(since) + settings.pay.bonus.targetLag) - this.skew
@@ -140,7 +142,7 @@ export class LedgerPlanner {
     const sharing = this.#sharing = new Sharing(settings.me, settings.sharing ?? usualSharing, lateOnL1, progressOf)
     this.#planner = new Planner<KnownProof>(
       {
-        me: { prover: settings.me, capacity: this.#hosts.capacity },
+        me: { prover: settings.me, capacity: this.#workers },
         strategy: settings.strategy,
         mergeUpTo: settings.mergeUpTo,
         maxAppended: settings.maxAppended,
@@ -157,7 +159,9 @@ export class LedgerPlanner {
           firstTo: (tip) => sharing.leaders?.ownFirstTo(tip) ?? tip + settings.maxLeaves
         },
         leaves: (atom, at) => this.#behindStop(atom) ?? sharing.obstacle(atom, at),
-        isPreferred: ({ to }, prover) => sharing.leaders?.of(to) === prover
+        isPreferred: (atom, prover, at) => sharing.isLedBy(prover, atom, at),
+        // Others help a leader only when it is late.
+        slackOf: (number, at) => sharing.leaders === undefined ? this.#filling.slackOf(number, this.#planner.forest, at) : 0
       },
       nowhere.number,
       now
@@ -224,6 +228,7 @@ export class LedgerPlanner {
     this.#head = ref
     if (ref.number <= this.#tip.number) return
     this.#planner.append(proverGasUsed)
+    this.#filling.grow(now)
     this.#sharing.grow(ref.number, proverFees, now)
     this.#blocks.set(ref.number, { ref, priced: { number: ref.number, proverFees, proverGas: proverGasUsed } })
     for (const proof of this.#stored.get(ref.hash) ?? []) this.add(proof, now)
@@ -312,8 +317,17 @@ export class LedgerPlanner {
   resize(hosts: ProvingHosts): boolean {
     const before = this.#hosts
     this.#hosts = hosts
-    if (hosts.capacity !== before.capacity) this.#planner.resize(hosts.capacity)
-    return hosts.capacity !== before.capacity
+    return this.#countWorkers() || hosts.capacity !== before.capacity
+  }
+
+  /** Returns whether their number has changed. */
+  #countWorkers(): boolean {
+    const { forest, peersRate } = this.#planner
+    const workers = workersFor(this.#hosts, forest.head - forest.reach, peersRate)
+    if (workers === this.#workers) return false
+    this.#workers = workers
+    this.#planner.resize(workers)
+    return true
   }
 
   /** Updates what the protocol reserve and the settlement fund have, in wei (RW-6, RW-11). */
@@ -354,7 +368,7 @@ export class LedgerPlanner {
   get hasTimeForTurn(): boolean {
     const { hasOwnBlocks, leaders } = this.#sharing
     if (leaders === undefined && !hasOwnBlocks) return this.#planner.hasRoomForTurn
-    return !leaders?.isBusy(this.#tip.number, this.#head.number) && this.#planner.running.length < this.#hosts.capacity
+    return !leaders?.isBusy(this.#tip.number, this.#head.number) && this.#planner.running.length < this.#workers
   }
 
   /** Records that this node makes a redundant proof of a settled block (RW-4). */
@@ -371,6 +385,7 @@ export class LedgerPlanner {
     this.#second = BigInt(Math.floor((now + this.skew) / 1_000))
     this.#reservationPrice = reservationPrice
     for (const proof of this.#sharing.release(this.#planner.usualTime, now)) this.#admit(proof, makerOf(proof), now)
+    this.#countWorkers()
     const { start, stop } = this.#planner.decide(now)
     return {
       start: start.map(({ atom, reason }) => ({
@@ -389,6 +404,7 @@ export class LedgerPlanner {
     const planner = this.#planner
     const next = planner.explain(now, explained)
     const passed = next.filter(({ reason, take }) => !take && reason._tag !== "Running")
+    const { share } = planner
     const view = new PlannerView({
       tip: this.#tip,
       head: this.#head,
@@ -399,7 +415,8 @@ export class LedgerPlanner {
         work.to - work.from === 1 && this.#quarantineOf(work) !== undefined ? [BlockNumber.make(work.to)] : []
       ),
       strategy: this.#settings.strategy,
-      capacity: this.#hosts.capacity,
+      capacity: this.#workers,
+      ...share && { share },
       provers: planner.members(now),
       elsewhere: planner.elsewhere.map(({ prover, ...range }) => ({ prover, ...blockNumbers(range) })),
       reservationPrice: this.#reservationPrice,
@@ -408,19 +425,26 @@ export class LedgerPlanner {
       passedOver: next.flatMap(({ atom: { to }, reason }) =>
         reason._tag === "DoesNotPay" ? [{ number: BlockNumber.make(to), pays: reason.pays, asked: reason.asked }] : []
       ),
-      idle: this.#hosts.capacity === 0 ? { _tag: "NoHost" } : planner.free === 0 ? null : idleBeside(passed)
+      idle: this.#whyIdle(passed)
     })
     return { view, deadline: this.#deadline(planner.available > 0 ? passed.map(({ reason }) => reason) : [], now) }
+  }
+
+  #whyIdle(passed: ReadonlyArray<Decision>): Idle | null {
+    if (this.#hosts.capacity === 0) return { _tag: "NoHost" }
+    if (this.#planner.free > 0) return idleBeside(passed)
+    return this.#workers < this.#hosts.capacity ? { _tag: "SlowHosts" } : null
   }
 
   /** @param obstacles the reasons for which a free worker does not start */
   #deadline(obstacles: ReadonlyArray<Reason>, now: number): number {
     // An assignee that misses one block loses the others, too. So any block's opening can end the wait.
     const waitsForAssignee = this.#sharing.holdsProofsBack || obstacles.some(({ _tag }) => _tag === "AssignedTo")
+    const isDrifting = obstacles.some(({ _tag }) => drifting.includes(_tag)) || this.#planner.running.some(isTrial)
     return Math.min(
       waitsForAssignee ? this.#sharing.nextOpening(now) : Infinity,
       ...obstacles.map((reason) => "until" in reason ? reason.until : Infinity),
-      obstacles.some(({ _tag }) => drifting.includes(_tag)) ? now + driftStep : Infinity
+      isDrifting ? now + driftStep : Infinity
     )
   }
 

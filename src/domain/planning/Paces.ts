@@ -1,7 +1,7 @@
 /**
  * Estimates how long a task takes each prover (OC-3). Times are in milliseconds.
  *
- * No prover states its speed, so none can lie about it. A node times its own proofs, and a peer's from the first hint
+ * No prover states its speed, so a false one takes real proofs. A node times its own proofs, and a peer's from the first hint
  * that names the task until the proof arrives. All nodes see the same proofs, so they come to about the same figures.
  *
  * Bare times would not compare, because one prover may have had the full blocks, and another the empty ones. So a time
@@ -9,6 +9,7 @@
  * prover gas is measured, too: a zkVM's time is mostly gas, and a circuit takes as long for every block.
  */
 import type { Address } from "../Hash.ts"
+import { nearEqual } from "./Forecast.ts"
 
 /** A block by its prover gas, or a merge. */
 export type Task = number | "merge"
@@ -35,7 +36,7 @@ const remembered = 7
 /** So many blocks make the usual prover gas. */
 const rememberedBlocks = 32
 
-/** A prover's earlier proofs say nothing any more if it could have made so many since. */
+/** A prover's earlier proofs say nothing any more if it, and a typical prover, could have made so many since. */
 const staleAfter = 64
 
 /** The part of a usual block's time that grows with its prover gas is one of these. */
@@ -43,6 +44,9 @@ const gasParts = [0, 0.4, 0.8]
 
 /** The weight that earlier evidence of that part keeps with each proof. */
 const evidenceKept = 0.95
+
+/** If only one peer has shown a transit, at most this part of its time counts as one. A feigned one then makes no equal seem slow. */
+const mostTransit = 1 - 1 / nearEqual
 
 const middle = (values: ReadonlyArray<number>): number | undefined => values.toSorted((a, b) => a - b)[(values.length - 1) >> 1]
 
@@ -57,6 +61,8 @@ export class Paces {
   #gasPart = 0
   #merges: ReadonlyArray<number> = []
   #mergeSize = 1
+  /** How long each peer's latest proof took from its end until it was here. */
+  readonly #transits = new Map<Address, number>()
   /** Computed when they are needed, until the next sample. */
   readonly #paces = new Map<Address, Pace>()
   #typical: number | undefined
@@ -99,6 +105,20 @@ export class Paces {
     return this.#blocks.length === 0 ? 1 : Math.max(task / Math.max(this.#usualGas, 1), 1)
   }
 
+  /** Notes how long after its end a peer's proof has arrived. */
+  travelled(peer: Address, transit: number): void {
+    this.#transits.set(peer, transit)
+  }
+
+  /**
+   * A peer's time for a proof that has arrived after `elapsed`. This node's own proofs do not travel, so on slow lines
+   * every node would take itself for the fastest. A peer can feign a transit, so the shortest one of all peers counts.
+   */
+  withoutTransit(elapsed: number): number {
+    if (this.#transits.size === 0) return elapsed
+    return elapsed - Math.min(...this.#transits.values(), this.#transits.size > 1 ? elapsed : mostTransit * elapsed)
+  }
+
   /** Notes the time of a finished proof. */
   proved(prover: Address, task: Task, duration: number, now: number): void {
     if (task === "merge") return this.#merged(prover, duration)
@@ -121,7 +141,8 @@ export class Paces {
   }
 
   #add(prover: Address, sample: Sample): void {
-    const fresh = (this.#samples.get(prover) ?? []).filter(({ at }) => at > sample.at - staleAfter * sample.duration)
+    const staleAt = sample.at - staleAfter * Math.max(sample.duration, this.typical ?? 0)
+    const fresh = (this.#samples.get(prover) ?? []).filter(({ at }) => at > staleAt)
     this.#samples.set(prover, [...fresh, sample].slice(-remembered))
     this.#paces.clear()
     this.#typical = undefined

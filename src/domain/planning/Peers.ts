@@ -15,7 +15,7 @@
  */
 import type { Address } from "../Hash.ts"
 import { type AtomKey, atomKey, type Range } from "./Atom.ts"
-import type { Workers } from "./Forecast.ts"
+import { nearEqual, type Workers } from "./Forecast.ts"
 import { defaultHintRules, type Hint, type HintRules } from "./Hint.ts"
 import { Paces, type Task } from "./Paces.ts"
 import type { Member } from "./Rendezvous.ts"
@@ -27,7 +27,7 @@ export interface Claim {
   readonly since: number
   /** When it expires, unless the peer repeats it. */
   readonly expiresAt: number
-  /** When its proof should come. */
+  /** When its proof should come. That may have passed, if it is too early to tell a hard block from a stalled prover. */
   readonly endsAt: number
   readonly overdueAt: number
   /** The rank of the prover that should help: undefined while the peer is in time, then 0, and 1 more each time that the claim's age has doubled. */
@@ -61,6 +61,8 @@ interface Peer {
   idleSince: number | undefined
   /** Whether it let an atom of its own wait although it said that it had time, and has delivered nothing since. */
   letsWait: boolean
+  /** That atom. Its proof is timed from when it was due, or a late hint would make the peer seem fast. */
+  owed: { readonly key: AtomKey; readonly since: number } | undefined
   readonly claims: Map<AtomKey, Announced>
   readonly named: Map<AtomKey, Named>
   /** Whether it has delivered a proof since its last suspension. */
@@ -105,6 +107,8 @@ const mostOpen = 0.5
 const longest = 50
 /** A claim is overdue after so many times what the proof should take its prover. */
 const overdue = 1.5
+/** A claim that no one helps with has stalled after so many times its time until it is overdue. Few blocks are that hard. */
+const stalled = 8
 /** The longest suspension is the first one times 2 to the power of this. */
 const mostDoublings = 6
 /** A finished proof may take so many times its peer's transit time. A quicker proof leaves this part of that time. */
@@ -189,7 +193,9 @@ export class Peers {
         claimed.since = Math.min(claimed.since, since)
       }
     }
-    peer.idleSince = hint.atoms.length < peer.capacity ? peer.idleSince ?? now : undefined
+    // To name finished work must not pass for being busy.
+    const isIdle = hint.atoms.filter(this.#atoms.isOpen).length < peer.capacity
+    peer.idleSince = isIdle ? peer.idleSince ?? now : undefined
     this.#foresee(peer, now)
   }
 
@@ -202,7 +208,9 @@ export class Peers {
     const key = atomKey(range)
     const task = this.#atoms.taskOf(range)
     const peer = this.#peers.get(prover)
-    const since = prover === this.#me.prover ? began : peer?.named.get(key)?.since
+    const known = peer?.owed?.key === key ? peer.owed : peer?.named.get(key)
+    const since = prover === this.#me.prover ? began : known?.since
+    const transit = now - (peer?.claims.get(key)?.withdrawnAt ?? now)
     // A proof without a hint may have begun at any time.
     const isLater = (other: number): boolean => since !== undefined && since > other + this.#rules.grace
     for (const other of this.#claimed.get(key)?.peers ?? []) {
@@ -213,11 +221,12 @@ export class Peers {
     }
     // Until its first proof, a slow peer looks like a liar. What it has paid for that is returned.
     if (peer !== undefined && since !== undefined && !this.#paces.has(prover)) peer.credit = Math.max(peer.credit, 0)
-    if (since !== undefined) this.#paces.proved(prover, task, now - since, now)
+    if (peer?.claims.has(key)) this.#paces.travelled(prover, transit)
+    if (since !== undefined) this.#paces.proved(prover, task, peer ? this.#paces.withoutTransit(now - since) : now - since, now)
     this.#changed = true
     if (prover === this.#me.prover) this.#delivered = true
     if (peer === undefined) return
-    peer.transit = Math.max(now - (peer.claims.get(key)?.withdrawnAt ?? now), transitKept * peer.transit)
+    peer.transit = Math.max(transit, transitKept * peer.transit)
     this.#release(peer, key)
     peer.named.delete(key)
     peer.delivered = true
@@ -230,21 +239,29 @@ export class Peers {
   }
 
   /**
-   * Records a kept merge. A merge names only the provers of its blocks, so it counts for the peer that began it first.
+   * Records a kept merge. A merge names only the provers of its blocks, so it counts for the prover that began it first.
+   * That tells nothing if others have helped: an empty claim would make all merges seem slow.
    *
    * @param began when this node began it
    */
   merged(range: Range, now: number, began: number | undefined): void {
     const [claim] = this.claims(range, now)
     if (began !== undefined && began <= (claim?.since ?? began)) this.#paces.proved(this.#me.prover, "merge", now - began, now)
-    else if (claim !== undefined) this.#paces.proved(claim.prover, "merge", now - claim.since, now)
+    else if (claim !== undefined && claim.turn === undefined && began === undefined) {
+      this.#paces.proved(claim.prover, "merge", now - claim.since, now)
+    }
     for (const peer of this.#claimed.get(atomKey(range))?.peers ?? []) this.#release(peer, atomKey(range))
   }
 
-  /** A peer has not begun an atom that was due at some moment. If it says that it has had time, it is not waited for any more. */
-  missed(prover: Address, dueAt: number): void {
+  /**
+   * A peer has not begun an atom that was due at some moment. If it says that it has had time, it is not waited for until
+   * it delivers. A much slower peer could never do that again, and it only gets atoms that can wait.
+   */
+  missed(prover: Address, range: Range, dueAt: number): void {
     const peer = this.#peers.get(prover)
-    if (peer?.idleSince !== undefined && peer.idleSince <= dueAt) peer.letsWait = true
+    if (peer?.idleSince === undefined || peer.idleSince > dueAt || this.#isSlow(peer)) return
+    peer.letsWait = true
+    peer.owed = { key: atomKey(range), since: dueAt }
   }
 
   /** Lets time pass: what is over is forgotten, and claims that came to nothing are held against their provers. */
@@ -281,7 +298,10 @@ export class Peers {
       const due = this.#due(range, peer)
       const late = (now - claimed.since) / due
       const turn = late < 1 ? undefined : Math.floor(Math.log2(late))
-      const endsAt = this.#endsAt(peer, claim)
+      const plannedAt = this.#endsAt(peer, claim)
+      // A late proof is expected to need as long again. But a near equal has probably met a block that is as hard here.
+      const isStalled = claim.withdrawnAt === undefined && (this.#isSlow(peer) || (claimed.peers.size === 1 && late >= stalled))
+      const endsAt = isStalled ? now + Math.abs(plannedAt - now) : plannedAt
       claims.push({ prover: peer.prover, since: claim.since, expiresAt, endsAt, overdueAt: claimed.since + due, turn })
     }
     return claims.length < 2 ? claims : claims.sort((a, b) => a.since - b.since)
@@ -318,7 +338,7 @@ export class Peers {
     // A proof that is late is expected to need as long again.
     const waits = running.map((claim) => Math.abs(this.#endsAt(peer, claim) - now))
     while (waits.length < capacity) waits.push(0)
-    return { prover, capacity, pace: this.paceOf(prover), waits: waits.sort((a, b) => a - b) }
+    return { prover, capacity, pace: this.paceOf(prover), isTimed: this.#paces.has(prover), waits: waits.sort((a, b) => a - b) }
   }
 
   /**
@@ -349,6 +369,7 @@ export class Peers {
       expiresAt: Number.NEGATIVE_INFINITY,
       idleSince: undefined,
       letsWait: false,
+      owed: undefined,
       claims: new Map(),
       named: new Map(),
       delivered: false,
@@ -401,6 +422,10 @@ export class Peers {
 
   #endsAt({ prover }: Peer, { beganAt, range, withdrawnAt }: Announced): number {
     return withdrawnAt ?? beganAt + this.expected(range, prover)
+  }
+
+  #isSlow({ prover }: Peer): boolean {
+    return this.paceOf(prover) > nearEqual * this.paceOf(this.#me.prover)
   }
 
   #shownPace({ prover }: Peer): number {

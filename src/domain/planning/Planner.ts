@@ -16,6 +16,7 @@ import { goesOn, type Member, Rendezvous } from "./Rendezvous.ts"
 import { strategies } from "./Strategies.ts"
 import { type Decision, doesNotPay, type PlanningSituation, Reason, type Strategy, type StrategyName } from "./Strategy.ts"
 import { Trials } from "./Trials.ts"
+import { ShareCount, type WorkShare } from "./WorkShare.ts"
 
 export interface PlannerSettings {
   /** This node and its number of concurrent proofs. */
@@ -39,7 +40,9 @@ export interface PlannerSettings {
   /** The reason to leave an atom to others, if L1 would not pay this node for it. */
   readonly leaves?: (atom: Atom, now: number) => Reason | undefined
   /** Whether a peer's proof of an atom would be used even if this node's came sooner (OC-6). */
-  readonly isPreferred?: (atom: Atom, prover: Address) => boolean
+  readonly isPreferred?: (atom: Atom, prover: Address, now: number) => boolean
+  /** The milliseconds for which a block can wait without delaying its update. */
+  readonly slackOf?: (number: number, now: number) => number
 }
 
 /** An atom that this node works on. */
@@ -64,7 +67,7 @@ export interface Plan<P extends Piece> {
 /** So many redundant proofs may always begin, so that a node with few workers finishes its turn in time. */
 const shortQueue = 4
 
-const isTrial = ({ reason }: { readonly reason: Reason }): boolean => reason._tag === "Overdue" && reason.isTrial === true
+export const isTrial = ({ reason }: { readonly reason: Reason }): boolean => reason._tag === "Overdue" && reason.isTrial === true
 
 export class Planner<P extends Piece> {
   #open: OpenAtoms<P>
@@ -82,6 +85,7 @@ export class Planner<P extends Piece> {
   readonly #turns = new Map<AtomKey, RunningAtom<P>>()
   readonly #left: LeftTasks
   readonly #trials = new Trials()
+  readonly #shareCount = new ShareCount()
   #members: ReadonlyArray<Member>
   #rendezvous: Rendezvous
 
@@ -155,6 +159,19 @@ export class Planner<P extends Piece> {
     return this.#peers.usualTime
   }
 
+  /** The blocks that all other provers can prove in a millisecond. */
+  get peersRate(): number {
+    return this.#members.slice(1).reduce((sum, { capacity, prover }) => sum + capacity / this.#peers.paceOf(prover), 0)
+  }
+
+  /** This node's part of the work. Undefined until some blocks are proven. */
+  get share(): WorkShare | undefined {
+    const { counts } = this.#shareCount
+    const paces = this.#members.map(({ prover }) => Math.round(this.#peers.paceOf(prover)))
+    const [pace, fastest] = [paces[0]!, Math.min(...paces)]
+    return counts && { ...counts, ...pace > nearEqual * fastest + this.#rules.grace && { slow: { pace, fastest } } }
+  }
+
   /** Schedules the work on dropped blocks to be stopped. New blocks with the same numbers are different work. */
   #drop(above: number): void {
     for (const [key, { atom }] of this.#running) {
@@ -181,9 +198,11 @@ export class Planner<P extends Piece> {
    * @returns false if it was known or is behind the tip
    */
   add(piece: P, maker: Address | undefined, now: number): boolean {
+    const isFirst = maker !== undefined && !this.forest.covers(piece.to)
     if (!this.#open.add(piece)) return false
     const running = this.#running.get(atomKey(piece))
     const isOwn = maker === this.#settings.me.prover
+    if (isFirst) this.#shareCount.proven(isOwn)
     const isTimed = running !== undefined && running.reason._tag !== "Begun" && (isOwn || running.reason._tag !== "Overdue")
     const began = isTimed ? running.since : undefined
     if (maker !== undefined) this.#peers.delivered(maker, piece, now, began)
@@ -304,7 +323,7 @@ export class Planner<P extends Piece> {
     if (available > 0) {
       for (const { atom, dueAt = now, reason, take } of this.#choose(now, makesWay)) {
         for (const [prover, since] of this.#left.late(atom, now) ?? []) {
-          if (reason._tag !== "InFlight") this.#peers.missed(prover, since)
+          if (reason._tag !== "InFlight") this.#peers.missed(prover, atom, since)
         }
         if (reason._tag === "LeftTo") this.#left.leave(atom, reason.holder, dueAt, now)
         if (!take) continue
@@ -352,11 +371,12 @@ export class Planner<P extends Piece> {
     this.#rendezvous = new Rendezvous(members)
   }
 
-  /** A trial goes on beside another prover's proof, for as long as a near equal of the fastest prover would need. */
+  /** A trial goes on beside another prover's proof: see `Trials.ts`. */
   #whyToStop(running: RunningAtom<P>, now: number): Stopped | undefined {
     const { atom, since } = running
     if (this.#open.has(atom)) return this.#yields(running, now) ? "yielded" : undefined
     if (!isTrial(running) || atom.from < this.forest.tip) return "superseded"
+    if (this.usualTime === undefined) return undefined
     const soonest = Math.min(...this.#members.map(({ prover }) => this.#peers.expected(atom, prover)))
     return now - since > nearEqual * soonest ? "superseded" : undefined
   }
@@ -370,7 +390,7 @@ export class Planner<P extends Piece> {
     const me = { prover: this.#settings.me.prover, since: Math.max(this.#announcedAt.get(running) ?? since, since) }
     const { grace } = this.#rules
     const isAsGood = ({ endsAt, prover }: Claim): boolean => {
-      if (this.#settings.isPreferred?.(atom, prover)) return true
+      if (this.#settings.isPreferred?.(atom, prover, now)) return true
       return this.#peers.countsAsMuch(prover) && !isMuchLater(endsAt - since, this.#peers.expected(atom), grace)
     }
     return this.#peers.claims(atom, now).some((other) => other.turn === undefined && isAsGood(other) && goesOn(atom, other, me, grace))
@@ -387,29 +407,33 @@ export class Planner<P extends Piece> {
     const rests = this.running.filter(({ atom }) => !makesWay.includes(atom)).map(restOf).sort((a, b) => a - b)
     const all = [...Array<number>(this.free + makesWay.length).fill(0), ...rests].slice(0, this.#capacity)
     const waits = me.capacity === this.#capacity ? all : [rests.reduce((sum, rest) => sum + rest, 0)]
-    return [{ ...me, pace, waits }, ...others.flatMap((member) => this.#peers.workersOf(member, now) ?? [])]
+    return [{ ...me, pace, isTimed: this.usualTime !== undefined, waits }, ...others.flatMap((member) => this.#peers.workersOf(member, now) ?? [])]
   }
 
   #job(atom: Atom<P>, now: number): Job {
     const size = this.#peers.sizeOf(atom)
     const running = this.#running.get(atomKey(atom))
     const claims = this.#peers.claims(atom, now)
-    const ends = claims.map(({ endsAt, prover }) => this.#settings.isPreferred?.(atom, prover) ? now : endsAt)
+    const ends = claims.map(({ endsAt, prover }) => this.#settings.isPreferred?.(atom, prover, now) ? now : endsAt)
     if (running !== undefined) ends.push(running.since + this.#peers.expected(atom))
     const late = this.#left.late(atom, now)
     const delayOf = late && ((prover: Address): number => now - (late.get(prover) ?? now))
-    return { atom, size, rest: ends.length === 0 ? undefined : Math.min(...ends) - now, delayOf }
+    const slack = atom.kind === "block" ? this.#settings.slackOf?.(atom.to, now) : 0
+    return { atom, size, rest: ends.length === 0 ? undefined : Math.min(...ends) - now, slack, delayOf }
   }
 
   #situation(now: number, makesWay: ReadonlyArray<Range>): PlanningSituation<P> {
-    const { isQuarantined, leaves, me, passesOver } = this.#settings
+    const { isPreferred, isQuarantined, leaves, me, passesOver } = this.#settings
     return {
       now,
       me: me.prover,
       rendezvous: this.#rendezvous,
       grace: this.#rules.grace,
       provers: () => this.#provers(now, makesWay),
-      needsTrial: (fastest) => this.running.length === 0 && this.#trials.isDue(fastest, now),
+      needsTrial: (fastest, atom) => {
+        if (this.running.length > 0 || !this.#trials.isDue(fastest, now)) return false
+        return !this.#peers.claims(atom, now).some(({ prover }) => isPreferred?.(atom, prover, now))
+      },
       atoms: (horizon) => this.#open.next(horizon, this.#rendezvous.capacity),
       job: (atom) => this.#job(atom, now),
       claims: (range) => this.#peers.claims(range, now),

@@ -8,6 +8,7 @@ import { Address } from "../Hash.ts"
 import { Proof } from "../Proof.ts"
 import { Idle } from "./Idle.ts"
 import { Reason, StrategyName } from "./Strategy.ts"
+import { WorkShare } from "./WorkShare.ts"
 
 /** The blocks after `from`, up to `to`. */
 const range = { from: BlockNumber, to: BlockNumber }
@@ -27,8 +28,10 @@ export class PlannerView extends Schema.Class<PlannerView>("lignum/PlannerView")
   /** Quarantined blocks, which are tried again every few minutes (ND-4). */
   quarantined: Schema.Array(BlockNumber),
   strategy: StrategyName,
-  /** How many proofs this operator's hosts make at once. Absent in the view of an older host. */
+  /** How many proofs this operator's hosts make at once, without slow hosts that are not needed. Absent in the view of an older host. */
   capacity: Schema.optionalKey(Schema.Int),
+  /** This node's part of the work. Absent until some blocks are proven. */
+  share: Schema.optionalKey(WorkShare),
   /** The provers that share the work, including this node, with their assumed number of concurrent proofs. */
   provers: Schema.Array(Schema.Struct({ prover: Address, capacity: Schema.Int })),
   /** What other provers say that they are proving. */

@@ -109,6 +109,11 @@ export class Sharing {
     return this.leaders === undefined || now < this.leaders.opensAt(this.#workOf(range))
   }
 
+  /** Whether a prover still leads some work, so that its proof would be used even if another came sooner. */
+  isLedBy(prover: Address, range: Range, now: number): boolean {
+    return this.leaders?.of(range.to) === prover && now < this.leaders.endsAt(this.#workOf(range))
+  }
+
   /** Whether this node's proof of a block would earn only the age bonus. */
   substitutes(number: number): boolean {
     return this.assignees.isSubstitute(number, this.#me)

@@ -95,7 +95,8 @@ const rendezvous: Strategy = {
     }
     yield* overdue
     const { fastest } = forecast
-    if (trial !== undefined && overdue.length === 0 && own.pace > nearEqual * fastest && situation.needsTrial(fastest)) yield trial
+    const seemsSlow = own.pace > nearEqual * fastest
+    if (trial !== undefined && overdue.length === 0 && seemsSlow && situation.needsTrial(fastest, trial.atom)) yield trial
   }
 }
 

@@ -3,7 +3,8 @@
  *
  * A slow node gets no work while the others keep up. So one that has met a hard block, or has got a better machine,
  * would seem slow for ever. It therefore proves a block beside the prover that has begun it, for as long as a near equal
- * of the fastest prover would need. No one waits for such a *trial*, and all nodes time it if it succeeds.
+ * of the fastest prover would need. No one waits for such a *trial*, and all nodes time it if it succeeds. A node without
+ * any proof goes on until the block is settled, because it gets blocks that can wait only once its true pace is known.
  */
 
 /** The pause between two trials doubles up to so many of the fastest prover's proofs. */
@@ -24,7 +25,8 @@ export class Trials {
     this.#workedAt = now
   }
 
+  /** A success only halves the pause, because the block may have been an easy one. */
   ended(hasSucceeded: boolean): void {
-    this.#pause = hasSucceeded ? 1 : Math.min(2 * this.#pause, longestPause)
+    this.#pause = hasSucceeded ? Math.max(this.#pause / 2, 1) : Math.min(2 * this.#pause, longestPause)
   }
 }

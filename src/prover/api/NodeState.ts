@@ -10,6 +10,7 @@ import { BlockRef } from "../../domain/Block.ts"
 import { Severity } from "../../domain/Condition.ts"
 import { Address, BlockHash, ProofId, TransactionHash } from "../../domain/Hash.ts"
 import { Profit } from "../../domain/outbox/Profit.ts"
+import { WorkShare } from "../../domain/planning/WorkShare.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
 import { ChildStatus } from "../../platform/process/Supervisor.ts"
 import { SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
@@ -82,7 +83,9 @@ export const WorkSection = Schema.Struct({
     /** The slots that are kept for the proofs that L1 verifies. The others are the host's workers. Default: none. */
     forUpdates: Schema.optionalKey(Schema.Int),
     busy: Schema.Int,
-    draining: Schema.Boolean
+    draining: Schema.Boolean,
+    /** How many times as long as the operator's fastest host it needs for a block. Absent unless that is over 2. */
+    slowness: Schema.optionalKey(Schema.Finite)
   })),
   running: Schema.Array(Schema.Struct({
     kind: Schema.String,
@@ -100,6 +103,8 @@ export const WorkSection = Schema.Struct({
   waiting: Schema.Int,
   /** Jobs that wait for the operator. */
   quarantined: Schema.Int,
+  /** This node's part of the work. Absent until it has seen ten blocks proven. */
+  share: Schema.optionalKey(WorkShare),
   /** Why a worker is idle, or `null` while all are busy. */
   idle: Schema.NullOr(Schema.String)
 }).annotate({ identifier: "WorkSection" })

@@ -72,14 +72,19 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
 
   work: ({ node, planner, pool, settledHeight }) => {
     if (pool === undefined || planner === undefined) return undefined
-    const { hosts, idle, quarantined, running, waiting } = pool
+    const { hosts, idle, quarantined, running, slower, waiting } = pool
     const isPaused = node?.alarms.some(({ cause }) => cause._tag === "ProofsNotTaken")
     return {
-      hosts: hosts.map((host) => ({ ...host, busy: running.filter((proof) => proof.host === host.name).length })),
+      hosts: hosts.map((host) => {
+        const slow = slower?.find(({ name }) => name === host.name)
+        const busy = running.filter((proof) => proof.host === host.name).length
+        return { ...host, busy, ...slow && { slowness: Math.round(10 * slow.slowness) / 10 } }
+      }),
       running,
       elsewhere: planner.elsewhere,
       waiting,
       quarantined,
+      ...planner.share && { share: planner.share },
       // The planner knows why it requests no work, and the pool only that nothing was requested.
       idle: idle === null ? null : isPaused ? "L1 does not take this node's proofs" : explainIdle(planner.idle ?? idle, waiting, unitFor(settledHeight))
     }

@@ -8,6 +8,7 @@ import { jsonRows } from "../../platform/sql/JsonRows.ts"
 import { forgetRows, type InputRow, inputColumns, specOf } from "./JobRows.ts"
 import type { Capabilities, JobSpec, Lease } from "./Jobs.ts"
 import { whyGivenUp } from "./Quarantine.ts"
+import { type Chooser, readyFor } from "./Takeovers.ts"
 import type { Transaction } from "./Transaction.ts"
 
 export interface Take {
@@ -19,6 +20,13 @@ export interface Take {
   readonly holds: (lease: Lease) => boolean
   /** Whether the caller still waits for the lease. */
   readonly wanted: () => boolean
+  /** Undefined while the operator's hosts are about equally fast. */
+  readonly chooser: () => Chooser | undefined
+}
+
+interface Claiming extends Take {
+  /** The positions of the only jobs to claim. Default: any. */
+  readonly only?: ReadonlyArray<number> | undefined
 }
 
 interface ClaimedRow extends InputRow {
@@ -48,20 +56,16 @@ const leasesOf = (rows: ReadonlyArray<Claimed>): ReadonlyArray<Lease> =>
   [...rows].sort((left, right) => right.priority - left.priority || left.position - right.position)
     .map(({ attempts, spec }) => ({ job: spec.id, attempt: attempts, spec }))
 
-/** Whether a host can do a job. Uses the same conditions as the claim. */
-export const canDo = (can: Capabilities, { requires: { cores, memory, proofSystem }, size }: JobSpec): boolean =>
-  can.proofSystems.includes(proofSystem) && can.sizes.includes(size) && cores <= can.cores && memory <= can.memory
-
 /** The most attempts of a job. A larger number is damaged, and the next one might not fit into its column. */
 const mostAttempts = 1_000_000_000
 
-const claim = (database: Database["Service"], { can, most, session }: Take) => {
+const claim = (database: Database["Service"], { can, most, only, session }: Claiming) => {
   const { dialect, sql } = database
   const shared = dialect === "postgres"
   // A session that has expired gets no more jobs, and cannot expire while it gets one.
   const alive = sql`(SELECT 1 FROM job_hosts WHERE session = ${session} ${sql.literal(shared ? "FOR KEY SHARE" : "")})`
   const ready = sql`SELECT seq FROM jobs WHERE state = 'ready' AND ${alive} = 1 AND ${sql.in("proof_system", can.proofSystems)} AND ${sql.in("size", can.sizes)}
-    AND cores <= ${can.cores} AND memory <= ${can.memory} ORDER BY priority DESC, seq LIMIT ${most}`
+    AND cores <= ${can.cores} AND memory <= ${can.memory} ${only ? sql`AND ${sql.in("seq", only)}` : sql.literal("")} ORDER BY priority DESC, seq LIMIT ${most}`
   // An array is evaluated once. For a table, the query plan might do so for every row.
   const chosen = shared ? sql`seq = ANY(ARRAY(${ready} FOR UPDATE SKIP LOCKED))` : sql`seq IN (${ready})`
   return sql<ClaimedRow>`UPDATE jobs SET state = 'running', session = ${session},
@@ -80,7 +84,7 @@ const beginAttempts = (
       outcome = excluded.outcome, reason = excluded.reason`
 
 /** Claims jobs and, except for troubled ones, records their attempts in one round trip. SQLite has no such statements and needs none. */
-const claimAndBegin = (database: Database["Service"], asked: Take, now: Statement.Fragment) => {
+const claimAndBegin = (database: Database["Service"], asked: Claiming, now: Statement.Fragment) => {
   const { dialect, sql } = database
   if (dialect === "sqlite") return claim(database, asked)
   const untroubled = sql`(SELECT id AS job, attempts AS number FROM claimed WHERE troubles = 0) AS given`
@@ -116,9 +120,12 @@ const putAway = Effect.fnUntraced(function*(transaction: Transaction, database: 
 export const take = Effect.fnUntraced(function*(transaction: Transaction, database: Database["Service"], asked: Take) {
   const { dialect, sql } = database
   const now = yield* database.now
+  const chooser = asked.chooser()
+  const only = chooser && (yield* readyFor(transaction, database, chooser, asked.most))
+  if (only?.length === 0) return []
   const taken: Array<Claimed> = []
   for (let more = asked.most; more > 0; more = asked.most - taken.length) {
-    const claimed = yield* claimAndBegin(database, { ...asked, most: more }, now)
+    const claimed = yield* claimAndBegin(database, { ...asked, most: more, only }, now)
     const fit = yield* putAway(transaction, database, claimed)
     taken.push(...fit)
     if (fit.length === claimed.length) break

@@ -4,7 +4,8 @@
  */
 import { Effect } from "effect"
 import type { Database } from "../store/Database.ts"
-import { canDo, heldBy, leaseKey, type Take, take } from "./Claims.ts"
+import { heldBy, leaseKey, type Take, take } from "./Claims.ts"
+import { canDo } from "./HostChoice.ts"
 import type { JobSpec, Lease } from "./Jobs.ts"
 import { applyReport, type Report } from "./Reports.ts"
 import { lockSubmissions, submit } from "./Submissions.ts"

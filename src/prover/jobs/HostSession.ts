@@ -3,12 +3,15 @@
  */
 import { randomUUID } from "node:crypto"
 import { Effect, Fiber, Option, PubSub, type Scope, Stream } from "effect"
+import { uptime } from "../../platform/time/Uptime.ts"
 import type { Database } from "../store/Database.ts"
 import { heldBy, leaseKey } from "./Claims.ts"
+import { mustChoose } from "./HostChoice.ts"
 import { type InputRow, inputColumns, specOf } from "./JobRows.ts"
 import type { Capabilities, Host, JobSpec, Lease, OutputInvalid, Progress } from "./Jobs.ts"
+import { classOf, JobTimer } from "./JobTimes.ts"
 import { doneByAnother, type Report } from "./Reports.ts"
-import { beat, endedLeases, register, type Session, unregister } from "./Sessions.ts"
+import { beat, endedLeases, register, type SeenHost, type Session, unregister } from "./Sessions.ts"
 import type { Answer, Request } from "./GroupCommit.ts"
 
 type LeaseName = Pick<Lease, "job" | "attempt">
@@ -19,6 +22,8 @@ export interface HostNeeds {
   readonly database: Database["Service"]
   readonly ask: (request: Request) => Effect.Effect<Answer>
   readonly check: (spec: JobSpec, output: Uint8Array) => Effect.Effect<void, OutputInvalid>
+  /** The operator's hosts, as of their latest news. */
+  readonly allHosts: Effect.Effect<ReadonlyArray<SeenHost>>
   /** Makes callers that wait for leases look again. */
   readonly lookAgain: Effect.Effect<void>
   /** Announces a change that this process may want to show. */
@@ -42,20 +47,33 @@ export class HostSession {
   readonly session: string
   private readonly held = new Map<string, Lease>()
   private readonly progress = new Map<string, Progress>()
+  /** The uptime at which it took each lease. */
+  private readonly takenAt = new WeakMap<Lease, number>()
+  private readonly timer = new JobTimer()
+  /** The operator's other hosts, as of the last heartbeat. */
+  private others: ReadonlyArray<SeenHost> = []
   private draining = false
   private superseded = false
   private toTell = false
   private readonly revocations: PubSub.PubSub<Revocation>
   readonly name: string
-  private readonly can: Capabilities
+  private readonly machine: Capabilities
   private readonly needs: HostNeeds
 
   constructor(needs: HostNeeds, name: string, can: Capabilities, session: string | undefined, revocations: PubSub.PubSub<Revocation>) {
     this.needs = needs
     this.name = name
-    this.can = can
+    this.machine = can
     this.session = session ?? randomUUID()
     this.revocations = revocations
+  }
+
+  private get can(): Capabilities {
+    return { ...this.machine, times: this.timer.times }
+  }
+
+  private get mustChoose(): boolean {
+    return mustChoose(this.can, this.others.map(({ view }) => view))
   }
 
   private get record(): Session {
@@ -91,11 +109,18 @@ export class HostSession {
     const tell = this.toTell
     this.toTell = false
     const standing = yield* beat(this.needs.database, this.record, { draining: this.draining, running: this.running, tell })
-    if (standing === "alive") return
+    if (standing === "alive") return yield* this.compare
     if (standing === "superseded") this.superseded = true
     else yield* register(this.needs.database, this.record)
     yield* this.review
     yield* this.needs.lookAgain
+  })
+
+  /** Among unequal hosts, time alone changes which jobs a host should take. So it looks at each heartbeat. */
+  private readonly compare = Effect.gen({ self: this }, function*() {
+    const hadToChoose = this.mustChoose
+    this.others = (yield* this.needs.allHosts).filter(({ session }) => session !== this.session)
+    if (hadToChoose || this.mustChoose) yield* this.needs.lookAgain
   })
 
   /** Checks which of its leases have ended without it. */
@@ -106,6 +131,10 @@ export class HostSession {
       const lease = this.held.get(leaseKey(ended))
       const reason = why(ended)
       if (lease === undefined || reason === undefined) continue
+      const takenAt = this.takenAt.get(lease)
+      if (takenAt !== undefined && reason !== "expired") {
+        this.timer.stopped(classOf(lease.spec), (yield* uptime) - takenAt, this.others.map(({ view }) => view.can))
+      }
       this.drop(lease)
       yield* PubSub.publish(this.revocations, { job: lease.job, attempt: lease.attempt, why: reason })
     }
@@ -117,24 +146,29 @@ export class HostSession {
     this.toTell = true
   }
 
-  private readonly ask = (most: number, wanted: () => boolean) =>
-    this.needs.ask({
+  private readonly ask = Effect.fnUntraced(function*(this: HostSession, most: number, wanted: () => boolean) {
+    const askedAt = yield* uptime
+    const others = () => this.others.map(({ session, view: { can, draining } }) => ({ session, can, draining }))
+    const leases = (yield* this.needs.ask({
       _tag: "Take",
       session: this.session,
       host: this.name,
-      can: this.can,
+      can: this.machine,
       most,
       holds: (lease) => this.held.has(leaseKey(lease)),
-      wanted
-    }).pipe(
-      Effect.map((answer) => answer as ReadonlyArray<Lease>),
-      Effect.tap((leases) => {
-        if (leases.length === 0) return Effect.void
-        for (const lease of leases) this.held.set(leaseKey(lease), lease)
-        this.toTell = true
-        return this.needs.noteRunning
-      })
-    )
+      wanted,
+      chooser: () => this.mustChoose ? { can: this.can, others: others(), askedAt } : undefined
+    })) as ReadonlyArray<Lease>
+    if (leases.length === 0) return leases
+    const now = yield* uptime
+    for (const lease of leases) {
+      this.held.set(leaseKey(lease), lease)
+      this.takenAt.set(lease, now)
+    }
+    this.toTell = true
+    yield* this.needs.noteRunning
+    return leases
+  })
 
   /** Takes leases. If the caller is interrupted meanwhile, they are returned. */
   readonly take = (most: number): Effect.Effect<ReadonlyArray<Lease>> =>
@@ -169,13 +203,21 @@ export class HostSession {
 
   readonly done = (lease: LeaseName, output: Uint8Array): Effect.Effect<boolean, OutputInvalid> =>
     Effect.gen({ self: this }, function*() {
-      const spec = this.held.get(leaseKey(lease))?.spec ?? (yield* this.needs.database.read(this.specOf(lease.job)))
+      const held = this.held.get(leaseKey(lease))
+      const takenAt = held && this.takenAt.get(held)
+      const endedAt = yield* uptime
+      const spec = held?.spec ?? (yield* this.needs.database.read(this.specOf(lease.job)))
       if (spec === undefined) return false
       yield* this.needs.check(spec, output).pipe(Effect.tapError((error) => this.failed(lease, error.message, true)))
+      if (takenAt !== undefined) this.timer.done(classOf(spec), endedAt - takenAt)
       return yield* this.report(lease, { _tag: "Done", output })
     })
 
-  readonly failed = (lease: LeaseName, reason: string, retry: boolean) => this.report(lease, { _tag: "Failed", reason, retry })
+  readonly failed = (lease: LeaseName, reason: string, retry: boolean) =>
+    Effect.suspend(() => {
+      if (retry) this.timer.failed()
+      return this.report(lease, { _tag: "Failed", reason, retry })
+    })
 
   readonly giveBack = (leases: ReadonlyArray<LeaseName>) =>
     Effect.forEach(leases, (lease) => this.report(lease, { _tag: "Returned" }), { concurrency: "unbounded", discard: true })

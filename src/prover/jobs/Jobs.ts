@@ -90,7 +90,9 @@ export const Capabilities = Schema.Struct({
   forUpdates: Schema.optionalKey(Schema.Int),
   cores: Schema.Int,
   /** MiB. */
-  memory: Schema.Int
+  memory: Schema.Int,
+  /** Its usual milliseconds for each class of jobs that it has timed (`JobTimes.ts`). */
+  times: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite))
 })
 export type Capabilities = typeof Capabilities.Type
 
@@ -151,7 +153,7 @@ export const LeaseTerms = Context.Reference<Readonly<Record<"sqlite" | "postgres
 /** A host's interface for leases and reports. A late report changes nothing, except that a valid output always counts (OC-5). */
 export interface Host {
   readonly name: string
-  /** Takes up to `most` jobs that this host can do, the most urgent first. Waits until there is at least one. */
+  /** Takes up to `most` jobs that this host should do (`HostChoice.ts`), the most urgent first. Waits until there is at least one. */
   readonly take: (most: number) => Effect.Effect<ReadonlyArray<Lease>>
   /** Leases that ended without this host. Stop the work on them. */
   readonly revoked: Stream.Stream<{ readonly job: JobId; readonly attempt: number; readonly why: "cancelled" | "expired" | "done by another" }>

@@ -60,13 +60,13 @@ export type Standing = "alive" | "expired" | "superseded"
 /** Sends a heartbeat. Other hosts are notified only if there is something new. */
 export const beat = (
   database: Database["Service"],
-  { name, session }: Session,
+  { can, name, session }: Session,
   { draining, running, tell }: { readonly draining: boolean; readonly running: ReadonlyArray<Progress>; readonly tell: boolean }
 ): Effect.Effect<Standing> =>
   database.commit(Effect.gen(function*() {
     const { now, sql } = database
-    const alive = yield* sql`UPDATE job_hosts SET seen_at = ${yield* now}, draining = ${draining ? 1 : 0}, running = ${encodeProgress(running)}
-      WHERE session = ${session} RETURNING name`
+    const alive = yield* sql`UPDATE job_hosts SET seen_at = ${yield* now}, draining = ${draining ? 1 : 0}, running = ${encodeProgress(running)},
+      can = ${encodeCapabilities(can)} WHERE session = ${session} RETURNING name`
     const news: ReadonlyArray<News> = tell ? [["hosts", name]] : []
     if (alive.length > 0) return { result: "alive" as const, news }
     const other = yield* sql`SELECT name FROM job_hosts WHERE name = ${name}`
@@ -122,6 +122,11 @@ export const sweep = (
     const [next] = yield* sql<{ left: number | null }>`SELECT CAST(min(seen_at + expiry) - ${yield* now} AS float8) AS "left" FROM job_hosts`
     return { result: next?.left ?? undefined, news: told }
   })).pipe(Effect.catchTag("OutOfTouch", () => Effect.succeed(undefined)), Effect.orDie)
+
+export interface SeenHost {
+  readonly session: string
+  readonly view: HostView
+}
 
 /** All hosts that have not expired. */
 export const hostViews = (database: Database["Service"]) =>

@@ -13,6 +13,7 @@ import { HostSession, type Revocation } from "./HostSession.ts"
 import { HostView, type JobId, Jobs, JobUnknown, type JobsView, LeaseTerms, OutputCheck } from "./Jobs.ts"
 import { makeJobsTables } from "./JobsTables.ts"
 import { makePulse } from "./Pulse.ts"
+import { hostViews, type SeenHost } from "./Sessions.ts"
 import { getJob, listJobs, viewJobs } from "./Views.ts"
 import { makeWaiting } from "./Waiting.ts"
 
@@ -52,6 +53,15 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
     const hosts = new Set<HostSession>()
     const pulse = yield* makePulse(database, hosts, terms)
 
+    let seenHosts: ReadonlyArray<SeenHost> = []
+    let haveHostsChanged = true
+    const allHosts = Effect.gen(function*() {
+      if (!haveHostsChanged) return seenHosts
+      haveHostsChanged = false
+      return seenHosts = yield* Effect.orDie(database.read(hostViews(database)))
+    })
+
+    const hostNews = yield* database.news("hosts")
     const becameReady = yield* database.news("jobs-ready")
     const revoked = yield* database.news("jobs-revoked")
     const review = (session: string | undefined) => Effect.forEach(hosts, (host) => (session ?? host.session) === host.session ? host.review : Effect.void)
@@ -60,7 +70,8 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
         becameReady,
         (told) => told.every((each) => each === by) ? Effect.void : again
       ),
-      "listener for revoked jobs": Stream.runForEach(revoked, review)
+      "listener for revoked jobs": Stream.runForEach(revoked, review),
+      "listener for hosts": Stream.runForEachArray(hostNews, () => Effect.sync(() => void (haveHostsChanged = true)))
     })
 
     const host = Effect.fn("Jobs.host")(function*({ can, name, session }: Parameters<Jobs["Service"]["host"]>[0]) {
@@ -68,6 +79,7 @@ export const layer: Layer.Layer<Jobs, never, Database | OutputCheck> = Layer.eff
         database,
         ask,
         check,
+        allHosts,
         lookAgain: again,
         noteChange,
         scope,

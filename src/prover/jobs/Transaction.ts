@@ -112,7 +112,7 @@ export class Transaction {
   }
 
   /** Notifies the host that its lease has ended. */
-  revoke(row: Standing): void {
+  revoke(row: Pick<Standing, "session">): void {
     if (row.session !== null) this.revoked.add(row.session)
   }
 

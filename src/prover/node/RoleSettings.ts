@@ -39,6 +39,7 @@ export const roleSettings = (
       peers: work.peers,
       hints: work.grace === undefined ? defaultHintRules : { ...defaultHintRules, grace: Math.max(Duration.toMillis(work.grace), 1) },
       mergeUpTo: settling.blocksPerUpdate,
+      updates: { blocksPerUpdate: settling.blocksPerUpdate, patience: Duration.toMillis(settling.patience) },
       maxBlocks: settling.maxBlocks,
       sharing: sharingOf(parameters, work.standBack)
     }),

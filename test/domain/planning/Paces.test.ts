@@ -22,6 +22,8 @@ describe("OC-3: a prover's pace", () => {
     for (let i = 0; i < 4; i++) paces.proved(alice, 0, 2_000, 0)
     assert.strictEqual(paces.of(alice).likely, 2_000)
     paces.proved(alice, 0, 500, 60_000)
+    assert.strictEqual(paces.of(alice).likely, 2_000, "a single quick proof erases nothing")
+    paces.proved(alice, 0, 500, 240_000)
     assert.strictEqual(paces.of(alice).likely, 500, "after a long pause, one proof is enough")
   })
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
-import type { Range } from "../../../src/domain/planning/Atom.ts"
+import { blockAtom, type Range } from "../../../src/domain/planning/Atom.ts"
 import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
 import { Peers } from "../../../src/domain/planning/Peers.ts"
 import { prover } from "../builders.ts"
@@ -208,9 +208,9 @@ describe("OC-3: credit", () => {
   it("a prover that has time and does not begin what is its own is not waited for, until it delivers", () => {
     const { delivers, peers, says } = watch()
     says(alice, 1, [], 1)
-    peers.missed(alice, 0)
+    peers.missed(alice, blockAtom(1), 0)
     assert.isTrue(peers.isIdle(alice), "it was busy when the atom was due")
-    peers.missed(alice, 1)
+    peers.missed(alice, blockAtom(1), 1)
     assert.isFalse(peers.isIdle(alice))
     delivers(alice, 3 * grace, 1)
     assert.isTrue(peers.isIdle(alice))

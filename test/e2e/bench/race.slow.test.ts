@@ -195,6 +195,28 @@ describe("OC-3: provers of unequal speed", () => {
     assert.isAtMost(Math.max(...changing(1, 1 / 50, 150).lags.slice(90)), 35)
   })
 
+  const three = { capacities: [1, 1, 1] }
+  const lagsWith = (blocks, options) => lagsOf(blocks, run({ ...three, blocks, ...options }).provenAt).settleable
+
+  it("a prover that becomes 50 times as slow does not hold the tip while all others are busy", () => {
+    assert.isAtMost(Math.max(...lagsWith(every(8_500, 200), { changes: [{ at: 400_000, prover: 2, speed: 1 / 50 }] })), 300)
+  })
+
+  it("a false speed, shown by one proof, delays no later block", () => {
+    assert.isAtMost(quantile(lagsWith(every(20_000, 100), { liars: 1, lie: "ghost" }), 0.5), 20)
+    assert.isAtMost(Math.max(...lagsWith(every(20_000, 130), { liars: 1, lie: "patient" })), 60)
+  })
+
+  it("empty claims on merges do not make merges seem slow", () => {
+    const blocks = every(20_000, 160)
+    const { wholeAt } = run({ ...three, blocks, mergeUpTo: 16, liars: 1, lie: "merging" })
+    assert.isAtMost(wholeAt.at(-1) - blocks.at(-1).arrivesAt / 1_000, 200)
+  })
+
+  it("equals share although their proofs travel for longer than they take", () => {
+    assert.isAtLeast(Math.min(...run({ ...three, blocks: every(20_000, 150), transit: 20_000 }).shares), 30)
+  })
+
   it("a slow prover delays no merge", () => {
     const race = (speeds) => run({ blocks: backlog(128), mergeUpTo: 16, speeds, capacities: speeds.map(() => 1) }).makespan
     assert.isAtMost(race([1, 1, 1, 1 / 100, 1 / 100]), 1.1 * race([1, 1, 1]))

@@ -331,6 +331,25 @@ export const conformance = (name: string, place: Place) => {
   })
 
   describe(`${name}: what jobs promise`, () => {
+    test("ND-4: an idle host takes over from one that is much slower, and then gets the next job, too", ({ process }) =>
+      Effect.gen(function*() {
+        const terms = { heartbeat: 100, expiry: 3_600_000, isShared: true }
+        const [here, there] = [yield* process(terms), yield* process(terms)]
+        const [fast, slow] = [yield* here.host({ name: "fast", can }), yield* there.host({ name: "slow", can })]
+        const revocation = yield* hearRevocations(slow)
+        yield* here.submit([spec("first"), spec("tip")])
+        yield* workThrough(fast, 1)
+        const { attempt, job } = yield* takeOne(slow)
+        yield* slow.progress({ job, attempt, stage: "proving", fraction: 0, since: 0 })
+        assert.deepStrictEqual(yield* workThrough(fast, 1), ["tip"])
+        assert.deepStrictEqual(yield* revocation, ["tip", 1, "cancelled"])
+        assert.deepStrictEqual(yield* standing(here, "tip"), ["done", "cancelled", "done"])
+
+        const waiting = yield* Effect.forkScoped(slow.take(1), { startImmediately: true })
+        yield* there.submit([spec("next")])
+        assert.deepStrictEqual(yield* Effect.raceFirst(workThrough(fast, 1), Fiber.join(waiting)), ["next"])
+      }))
+
     test("a job that is wanted with other keys starts anew, whether it was done or cancelled", ({ process }) =>
       Effect.gen(function*() {
         const jobs = yield* process()

@@ -5,6 +5,7 @@ import { Context, Effect } from "effect"
 import { ProverPrice } from "../../../domain/Amount.ts"
 import { defaultParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import type { Address } from "../../../domain/Hash.ts"
+import type { UpdateRule } from "../../../domain/planning/Filling.ts"
 import type { LedgerPlannerSettings } from "../../../domain/planning/LedgerPlanner.ts"
 import { defaultHintRules, type HintRules } from "../../../domain/planning/Hint.ts"
 import type { Member } from "../../../domain/planning/Rendezvous.ts"
@@ -25,6 +26,8 @@ export interface PlannerOptions extends Pick<WorkPolicy, "shares" | "bonus" | "m
   readonly hints: HintRules
   /** The most blocks in a merged proof, if the proof system merges. An update of fewer blocks could not use it. */
   readonly mergeUpTo: number
+  /** When the node sends an update. Default: it waits for no further block. */
+  readonly updates?: UpdateRule
   /** The most blocks in an update of this node. Longer proofs are of no use to it. */
   readonly maxBlocks: number
   /** When to leave blocks to other provers. Default: as under the default parameters. */
@@ -58,6 +61,7 @@ export const settingsOf = (options: PlannerOptions, me: Address, proofs: ProofSy
     mergeUpTo: proofs.mergeWork ? Math.min(options.mergeUpTo, maxLeaves) : 0,
     maxAppended: proofs.append?.maxAppended ?? 0,
     sharing: options.sharing,
-    beyondStop: options.mergeUpTo
+    beyondStop: options.mergeUpTo,
+    updates: options.updates
   }
 }

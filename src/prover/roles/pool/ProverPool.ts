@@ -33,6 +33,7 @@ import { ProofFailure } from "./ProofFailure.ts"
 import { ProofRequests } from "./ProofRequests.ts"
 import { ProofReview, type ReviewParts } from "./ProofReview.ts"
 import { Refusals } from "./Refusals.ts"
+import { slowHosts } from "./SlowHosts.ts"
 
 /** A proof that is being made. */
 export const RunningProof = Schema.Struct({
@@ -52,6 +53,10 @@ export class PoolStatus extends Schema.Class<PoolStatus>("lignum/PoolStatus")({
   /** Number of concurrent proofs on all hosts that accept jobs. */
   capacity: Schema.Int,
   hosts: Schema.Array(Schema.Struct({ name: Schema.String, slots: Schema.Int, forUpdates: Schema.optionalKey(Schema.Int), draining: Schema.Boolean })),
+  /** The hosts that need much longer for a block than the fastest. Absent if there is none. */
+  slower: Schema.optionalKey(Schema.Array(
+    Schema.Struct({ name: Schema.String, workers: Schema.Int, busy: Schema.Int, pace: Schema.Finite, slowness: Schema.Finite })
+  )),
   running: Schema.Array(RunningProof),
   /** Jobs that wait for a host. */
   waiting: Schema.Int,
@@ -112,8 +117,10 @@ const statusOf = (view: JobsView, system: string): PoolStatus => {
   const { counts, hosts } = view
   const able = hosts.filter(({ can }) => can.proofSystems.includes(system))
   const capacity = (able.length > 0 ? able : hosts).reduce((sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)), 0)
+  const slower = slowHosts(hosts, system)
   return new PoolStatus({
     capacity,
+    ...slower.length > 0 && { slower },
     hosts: hosts.map(({ can: { forUpdates = 0, slots }, draining, name }) => ({ name, slots, ...(forUpdates > 0 && { forUpdates }), draining })),
     running: runningProofs(view),
     waiting: counts.ready,

@@ -1,0 +1,42 @@
+/**
+ * Estimates how long a block can wait for its proof without delaying its update (OC-3). Times are in milliseconds.
+ *
+ * Example: an update has 16 blocks, and a block comes every 12 s. When the sixth comes, ten are missing, so the update
+ * is full in 120 s. The block can wait for half of that. The other half is for merges, and for blocks that come early.
+ */
+
+/** When the node sends an update. */
+export interface UpdateRule {
+  readonly blocksPerUpdate: number
+  /** After so long, it sends one that is not full. */
+  readonly patience: number
+}
+
+/** So many gaps between blocks make the usual one. */
+const remembered = 8
+
+export class Filling {
+  readonly #rule: UpdateRule
+  #gaps: ReadonlyArray<number> = []
+  #usualGap = 0
+  #newestAt: number | undefined
+
+  constructor(rule: UpdateRule = { blocksPerUpdate: 1, patience: 0 }) {
+    this.#rule = rule
+  }
+
+  /** Notes that a block has come. */
+  grow(now: number): void {
+    if (this.#newestAt !== undefined) this.#gaps = [...this.#gaps, now - this.#newestAt].slice(-remembered)
+    this.#newestAt = now
+    if (this.#gaps.length === remembered) this.#usualGap = this.#gaps.toSorted((a, b) => a - b)[remembered / 2 - 1]!
+  }
+
+  slackOf(number: number, { head, tip }: { readonly head: number; readonly tip: number }, now: number): number {
+    const { blocksPerUpdate, patience } = this.#rule
+    const last = tip + Math.ceil((number - tip) / blocksPerUpdate) * blocksPerUpdate
+    const arrivalOf = (block: number): number => (this.#newestAt ?? now) + (block - head) * this.#usualGap
+    const sentAt = Math.min(arrivalOf(last), arrivalOf(last - blocksPerUpdate + 1) + patience)
+    return Math.max(sentAt - now, 0) / 2
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * How long jobs take a host, and how hosts compare (ND-4). Times are in milliseconds.
+ *
+ * A host times its own jobs, and states the result with its heartbeat. Only jobs of one *class* compare: a host that
+ * takes no big blocks would otherwise seem faster than the one that proves them.
+ */
+import { isMuchLater } from "../../domain/planning/Forecast.ts"
+import { defaultHintRules } from "../../domain/planning/Hint.ts"
+import type { Capabilities, JobSpec } from "./Jobs.ts"
+
+type Timed = Pick<Capabilities, "times">
+
+/** So many jobs of a class make a figure. */
+const remembered = 7
+
+interface Classified extends Pick<JobSpec, "kind" | "size"> {
+  readonly requires: Pick<JobSpec["requires"], "proofSystem">
+}
+
+export const classOf = ({ kind, requires, size }: Classified): string => `${kind} ${requires.proofSystem} ${size}`
+
+/** Hosts count as equals unless one needs over twice as long, because blocks differ as much. */
+export const isMuchLonger = (time: number, other: number): boolean => isMuchLater(time, other, defaultHintRules.grace)
+
+/** The times of two hosts for a class, or else for any class that both have timed. */
+export const timesOf = ({ times = {} }: Timed, other: Timed, jobClass: string): readonly [number, number] | undefined => {
+  const shared = [jobClass, ...Object.keys(times)].find((each) => times[each] && other.times?.[each])
+  return shared === undefined ? undefined : [times[shared]!, other.times![shared]!]
+}
+
+/** The shortest time of some hosts for a class. Infinity if none has one. */
+export const fastestFor = (jobClass: string, hosts: ReadonlyArray<Timed>): number => Math.min(...hosts.map(({ times }) => times?.[jobClass] ?? Infinity))
+
+export class JobTimer {
+  readonly #samples = new Map<string, ReadonlyArray<number>>()
+  /** The classes of which the host has finished a job. */
+  readonly #finished = new Set<string>()
+  #failuresInRow = 0
+
+  /** The median for each class. */
+  get times(): Record<string, number> {
+    return Object.fromEntries(Array.from(this.#samples.keys(), (jobClass) => [jobClass, this.#median(jobClass)!]))
+  }
+
+  done(jobClass: string, time: number): void {
+    this.#failuresInRow = 0
+    this.#add(jobClass, time)
+    this.#finished.add(jobClass)
+  }
+
+  /**
+   * Notes a job that was taken from the host. A host that never finishes one would never be known as slow. So if it was
+   * late, it counts as having been half done.
+   */
+  stopped(jobClass: string, elapsed: number, others: ReadonlyArray<Timed>): void {
+    const usual = this.#median(jobClass)
+    const isLate = usual === undefined ? isMuchLonger(elapsed, fastestFor(jobClass, others)) : elapsed > usual
+    if (isLate) this.#add(jobClass, 2 * elapsed)
+  }
+
+  /** A host that keeps failing forgets its times, so that no other host leaves jobs to it. */
+  failed(): void {
+    if (++this.#failuresInRow < 2) return
+    this.#samples.clear()
+    this.#finished.clear()
+  }
+
+  #add(jobClass: string, time: number): void {
+    const before = this.#finished.has(jobClass) ? this.#samples.get(jobClass)! : []
+    this.#samples.set(jobClass, [...before, Math.max(time, 1)].slice(-remembered))
+  }
+
+  #median(jobClass: string): number | undefined {
+    const sorted = this.#samples.get(jobClass)?.toSorted((a, b) => a - b)
+    return sorted?.[(sorted.length - 1) >> 1]
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * Applies `HostChoice.ts` to the tables: reads the open jobs, and takes those that a host has chosen from their holders.
+ */
+import { Effect } from "effect"
+import type { SqlError } from "effect/sql"
+import { uptime } from "../../platform/time/Uptime.ts"
+import type { Database } from "../store/Database.ts"
+import { chooseJobs, type OpenJob, type OtherHost } from "./HostChoice.ts"
+import { type SpecRow, specColumns } from "./JobRows.ts"
+import type { Capabilities, JobSize } from "./Jobs.ts"
+import type { Transaction } from "./Transaction.ts"
+
+/** The reason of an attempt that ended because a faster host took its job. */
+export const takenOver = "a faster host took it over"
+
+/** A host that waits for jobs beside much faster or slower ones. */
+export interface Chooser {
+  readonly can: Capabilities
+  readonly others: ReadonlyArray<OtherHost>
+  /** The uptime at which it asked. */
+  readonly askedAt: number
+}
+
+interface OpenRow extends SpecRow {
+  readonly position: number
+  readonly holder: string | null
+  readonly attempts: number
+  readonly troubles: number
+  readonly age: number
+}
+
+interface StoredJob extends OpenJob, Pick<OpenRow, "attempts" | "id" | "position"> {}
+
+/** The most jobs to look at. The planner asks for about as many as the hosts have workers. */
+const mostOpen = 4_096
+
+const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
+  const { sql } = database
+  const begun = sql`SELECT started_at FROM job_attempts a WHERE a.job = jobs.id AND a.number = jobs.attempts AND a.outcome = 'running'`
+  const rows = yield* sql<OpenRow>`SELECT ${specColumns(sql)}, attempts, troubles, CAST(seq AS float8) AS position,
+    CASE WHEN state = 'running' THEN session END AS holder, CAST(${yield* database.now} - coalesce((${begun}), submitted_at) AS float8) AS age
+    FROM jobs WHERE state = 'ready' OR state = 'running' ORDER BY priority DESC, seq LIMIT ${mostOpen}`
+  return rows.map(({ cores, holder, memory, proof_system, size, ...row }): StoredJob => ({
+    ...row,
+    holder: holder ?? undefined,
+    size: size as JobSize,
+    requires: { proofSystem: proof_system, cores, memory }
+  }))
+})
+
+/** Makes a running job ready, unless its attempt has ended meanwhile. Waiting for a locked job could cause a deadlock. */
+const release = Effect.fnUntraced(function*(transaction: Transaction, database: Database["Service"], job: StoredJob) {
+  const { dialect, sql } = database
+  const held = sql`SELECT seq FROM jobs WHERE id = ${job.id} AND state = 'running' AND attempts = ${job.attempts}
+    ${sql.literal(dialect === "postgres" ? "FOR UPDATE SKIP LOCKED" : "")}`
+  const [released] = yield* sql<{ session: string }>`UPDATE jobs SET state = 'ready' WHERE seq = (${held}) RETURNING session`
+  if (released === undefined) return
+  yield* sql`UPDATE job_attempts SET outcome = 'cancelled', reason = ${takenOver}, ended_at = ${yield* database.now}
+    WHERE job = ${job.id} AND number = ${job.attempts}`
+  transaction.revoke(released)
+  transaction.noteReady()
+})
+
+/** Returns the positions of the jobs that a host should claim in this transaction. */
+export const readyFor = Effect.fnUntraced(function*(
+  transaction: Transaction,
+  database: Database["Service"],
+  { askedAt, can, others }: Chooser,
+  most: number
+): Effect.fn.Return<ReadonlyArray<number>, SqlError.SqlError> {
+  const me = { can, idleFor: (yield* uptime) - askedAt }
+  const chosen = chooseJobs(me, others, yield* openJobs(database)).slice(0, most)
+  for (const job of chosen) if (job.holder !== undefined) yield* release(transaction, database, job)
+  return chosen.map(({ position }) => position)
+})
