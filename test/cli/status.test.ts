@@ -21,7 +21,7 @@ describe("lignum status", () => {
     const slow = { ...state, work: { ...state.work, hosts, share } }
     const told = /expect about 3 % of the blocks: this node proved 3 of the last 100.*25 min or more for a block, and the fastest prover 16 s/s
     assert.match(textOf(slow, 100_000, 200), told)
-    assert.include(textOf(slow, 100_000, 200), "cpu is 8.5 times as slow as the fastest host")
+    assert.include(textOf(slow, 100_000, 200), "cpu seems 8.5 times as slow as the fastest host")
     assert.match(Effect.runSync(shareChecksOf(slow)[0].caution).problem, told)
     assert.isEmpty(shareChecksOf(state))
   })

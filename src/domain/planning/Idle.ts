@@ -34,7 +34,7 @@ export const explainIdle = (idle: Idle, waiting = 0, unit: Unit = blockUnit): st
     case "HostsStopping":
       return "every host is about to stop"
     case "SlowHosts":
-      return "their hosts are slow, and get work only while the faster hosts cannot keep up"
+      return "slow hosts get work only while the faster ones cannot keep up"
     case "NothingWaits":
       if (waiting === 0) return `no ${unit.one} waits for a proof`
       return "jobs wait, but each host pauses after a failure, cannot do them, or leaves them to a faster one"

@@ -3,14 +3,12 @@
  *
  * A node has one pace, for itself and for its peers. If it always counted its slow hosts, it would take blocks that
  * they then hold up. If it never did, it would fall behind with capacity to spare. So a slow host counts while the
- * backlog would last for as long as that host needs for a block.
+ * backlog would last for as long as that host needs for a block. That also times a host again that only
+ * seems slow, because it has met a hard block.
  *
  * Example: a rig needs 16 s for a block, and each of a farm's eight workers 128 s. The node plans with one worker while
  * fewer than eight blocks wait, and with nine from then on.
  */
-
-/** A host that is over so many times as slow as another adds too little to make blocks wait for it. */
-export const mostUsefulSlowness = 10
 
 /** A host that needs much longer for a block than the operator's fastest. */
 export interface SlowHost {
@@ -36,7 +34,7 @@ export interface ProvingHosts {
 export const workersFor = ({ capacity, slower = [] }: ProvingHosts, backlog: number, peersRate: number): number => {
   const fast = slower.reduce((left, { workers }) => left - workers, capacity)
   const counted = ({ busy, pace, slowness, workers }: SlowHost): number => {
-    const isNeeded = slowness <= mostUsefulSlowness && backlog >= slowness * fast + pace * peersRate
+    const isNeeded = backlog >= slowness * fast + pace * peersRate
     // Work that it has begun must not keep a fast host idle.
     return isNeeded ? workers : Math.min(busy, workers)
   }

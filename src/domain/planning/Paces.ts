@@ -9,7 +9,6 @@
  * prover gas is measured, too: a zkVM's time is mostly gas, and a circuit takes as long for every block.
  */
 import type { Address } from "../Hash.ts"
-import { nearEqual } from "./Forecast.ts"
 
 /** A block by its prover gas, or a merge. */
 export type Task = number | "merge"
@@ -45,8 +44,8 @@ const gasParts = [0, 0.4, 0.8]
 /** The weight that earlier evidence of that part keeps with each proof. */
 const evidenceKept = 0.95
 
-/** If only one peer has shown a transit, at most this part of its time counts as one. A feigned one then makes no equal seem slow. */
-const mostTransit = 1 - 1 / nearEqual
+/** A peer's transit counts for so long. */
+const transitKept = 3_600_000
 
 const middle = (values: ReadonlyArray<number>): number | undefined => values.toSorted((a, b) => a - b)[(values.length - 1) >> 1]
 
@@ -62,7 +61,7 @@ export class Paces {
   #merges: ReadonlyArray<number> = []
   #mergeSize = 1
   /** How long each peer's latest proof took from its end until it was here. */
-  readonly #transits = new Map<Address, number>()
+  readonly #transits = new Map<Address, { readonly at: number; readonly transit: number }>()
   /** Computed when they are needed, until the next sample. */
   readonly #paces = new Map<Address, Pace>()
   #typical: number | undefined
@@ -106,17 +105,21 @@ export class Paces {
   }
 
   /** Notes how long after its end a peer's proof has arrived. */
-  travelled(peer: Address, transit: number): void {
-    this.#transits.set(peer, transit)
+  travelled(peer: Address, transit: number, now: number): void {
+    this.#transits.set(peer, { at: now, transit })
+    for (const [other, { at }] of this.#transits) if (now - at > transitKept) this.#transits.delete(other)
   }
 
   /**
    * A peer's time for a proof that has arrived after `elapsed`. This node's own proofs do not travel, so on slow lines
-   * every node would take itself for the fastest. A peer can feign a transit, so the shortest one of all peers counts.
+   * every node would take itself for the fastest. A peer can feign a transit. So the shortest one of all peers counts,
+   * and it never makes a peer faster than this node.
+   *
+   * @param own this node's time for the same task
    */
-  withoutTransit(elapsed: number): number {
-    if (this.#transits.size === 0) return elapsed
-    return elapsed - Math.min(...this.#transits.values(), this.#transits.size > 1 ? elapsed : mostTransit * elapsed)
+  withoutTransit(elapsed: number, own: number): number {
+    const shortest = Math.min(...Array.from(this.#transits.values(), ({ transit }) => transit))
+    return shortest === Infinity ? elapsed : Math.max(elapsed - shortest, Math.min(own, elapsed))
   }
 
   /** Notes the time of a finished proof. */

@@ -221,8 +221,11 @@ export class Peers {
     }
     // Until its first proof, a slow peer looks like a liar. What it has paid for that is returned.
     if (peer !== undefined && since !== undefined && !this.#paces.has(prover)) peer.credit = Math.max(peer.credit, 0)
-    if (peer?.claims.has(key)) this.#paces.travelled(prover, transit)
-    if (since !== undefined) this.#paces.proved(prover, task, peer ? this.#paces.withoutTransit(now - since) : now - since, now)
+    if (peer?.claims.has(key)) this.#paces.travelled(prover, transit, now)
+    if (since !== undefined) {
+      const duration = peer ? this.#paces.withoutTransit(now - since, this.expected(range)) : now - since
+      this.#paces.proved(prover, task, duration, now)
+    }
     this.#changed = true
     if (prover === this.#me.prover) this.#delivered = true
     if (peer === undefined) return
@@ -231,6 +234,7 @@ export class Peers {
     peer.named.delete(key)
     peer.delivered = true
     peer.letsWait = false
+    peer.owed = undefined
     peer.credit = Math.min(peer.credit + earned * this.#paces.largestSizeOf(task), mostCredit)
     if (this.#creditOf(peer, now) > 0) {
       peer.suspendedUntil = undefined

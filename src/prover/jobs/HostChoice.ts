@@ -7,7 +7,6 @@
  * Example: a rig needs 16 s for a block, and a farm 128 s. The rig is free, so the farm leaves block 1 to it. The farm
  * takes block 2. After 16 s the rig is done, and takes block 3 if that waits. If no job comes, it takes block 2 over.
  */
-import { mostUsefulSlowness } from "../../domain/planning/OwnWorkers.ts"
 import type { Capabilities, HostView, JobSpec } from "./Jobs.ts"
 import { classOf, isMuchLonger, timesOf } from "./JobTimes.ts"
 
@@ -27,7 +26,9 @@ export interface OtherHost extends Pick<HostView, "can" | "draining"> {
 
 export interface FreeHost {
   readonly can: Capabilities
-  /** For how long it has waited for a job. */
+  /** See {@link freeWorkers}. */
+  readonly free: number
+  /** For how long a worker has waited for a job. */
   readonly idleFor: number
 }
 
@@ -36,6 +37,15 @@ const mostTroubles = 2
 
 /** A host waits for this part of a job's time before it takes one over. In a backlog, the next job comes sooner. */
 const idlePart = 0.25
+
+/** A job that has run for so many times the host's own time is taken over even in a backlog. */
+const mostPatience = 10
+
+const isForL1 = ({ kind }: Pick<JobSpec, "kind">): boolean => kind === "submission"
+
+/** The slot for the proofs that L1 verifies is no worker. Any other job in it would only wait for one. */
+export const freeWorkers = ({ forUpdates = 0, slots }: Capabilities, held: ReadonlyArray<Pick<JobSpec, "kind">>): number =>
+  slots - Math.max(forUpdates, held.filter(isForL1).length) - held.filter((job) => !isForL1(job)).length
 
 /** Whether a host can do a job. The claim in `Claims.ts` has the same conditions. */
 export const canDo = (can: Capabilities, job: Pick<JobSpec, "requires" | "size">): boolean => {
@@ -53,28 +63,31 @@ export const mustChoose = ({ times = {} }: Capabilities, others: ReadonlyArray<H
   )
 
 const takesOver = ({ can, idleFor }: FreeHost, holder: Capabilities, job: OpenJob): boolean => {
-  const own = can.times?.[classOf(job)]
-  if (own === undefined || job.troubles >= mostTroubles) return false
   const both = timesOf(holder, can, classOf(job))
   // An equal that is late has met a hard block. To begin again would only lose its work.
-  if (both !== undefined && !isMuchLonger(...both)) return false
-  const expected = both === undefined ? 0 : own * both[0] / both[1]
+  if (job.troubles >= mostTroubles || (both !== undefined && !isMuchLonger(...both))) return false
+  const timed = can.times?.[classOf(job)]
+  const own = timed ?? Math.max(0, ...Object.values(can.times ?? {}))
+  if (own === 0) return false
+  const holdsUp = job.age > mostPatience * own
+  const isWanted = holdsUp || job.priority > 0 || idleFor >= idlePart * own
+  if (timed === undefined) return both === undefined ? holdsUp : isWanted
   // A job that is late is expected to need as long again.
-  if (!isMuchLonger(Math.abs(expected - job.age), own)) return false
-  return idleFor >= idlePart * own || job.priority > 0 || Math.max(expected, job.age) > mostUsefulSlowness * own
+  const rest = Math.abs((both === undefined ? 0 : own * both[0] / both[1]) - job.age)
+  return isWanted && isMuchLonger(rest, own)
 }
 
 /** @param vacancies the free workers of each other host. One is booked if the job is left to it. */
 const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJob): boolean => {
   if (job.troubles >= mostTroubles) return false
-  const faster = [...vacancies.keys()].flatMap((host) => {
+  const faster = [...vacancies.keys()].filter((host) => {
     const [own = 0, its = 0] = timesOf(can, host.can, classOf(job)) ?? []
+    if (host.draining || !canDo(host.can, job) || !isMuchLonger(own, its)) return false
     // A job that has waited for as long as this host needs shows that the faster ones do not keep up.
-    const counts = !host.draining && canDo(host.can, job) && isMuchLonger(own, its) && job.age < own
-    return counts ? [{ host, slowness: own / its }] : []
+    return job.age < own / its * (host.can.times?.[classOf(job)] ?? its)
   })
-  const vacant = faster.find(({ host }) => vacancies.get(host)! > 0)?.host
-  if (vacant === undefined) return faster.some(({ slowness }) => job.priority > 0 || slowness > mostUsefulSlowness)
+  const vacant = faster.find((host) => vacancies.get(host)! > 0)
+  if (vacant === undefined) return faster.length > 0 && job.priority > 0
   vacancies.set(vacant, vacancies.get(vacant)! - 1)
   return true
 }
@@ -82,14 +95,12 @@ const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJ
 /** @param jobs the most urgent first. The result has the same order. */
 export const chooseJobs = <J extends OpenJob>(me: FreeHost, others: ReadonlyArray<OtherHost>, jobs: ReadonlyArray<J>): ReadonlyArray<J> => {
   const held = Map.groupBy(jobs, ({ holder }) => holder)
-  const vacancies = new Map(others.map((host) => {
-    const { forUpdates = 0, slots } = host.can
-    return [host, slots - forUpdates - (held.get(host.session)?.length ?? 0)]
-  }))
-  return jobs.filter((job) => {
-    if (!canDo(me.can, job)) return false
+  const vacancies = new Map(others.map((host) => [host, freeWorkers(host.can, held.get(host.session) ?? [])]))
+  const isChosen = (job: J): boolean => {
     if (job.holder === undefined) return !leaves(me, vacancies, job)
     const holder = others.find(({ session }) => session === job.holder)
     return holder !== undefined && takesOver(me, holder.can, job)
-  })
+  }
+  let { free } = me
+  return jobs.filter((job) => canDo(me.can, job) && isChosen(job) && (isForL1(job) || free-- > 0))
 }

@@ -6,12 +6,13 @@ import { Effect, Fiber, Option, PubSub, type Scope, Stream } from "effect"
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { Database } from "../store/Database.ts"
 import { heldBy, leaseKey } from "./Claims.ts"
-import { mustChoose } from "./HostChoice.ts"
+import { freeWorkers, mustChoose } from "./HostChoice.ts"
 import { type InputRow, inputColumns, specOf } from "./JobRows.ts"
 import type { Capabilities, Host, JobSpec, Lease, OutputInvalid, Progress } from "./Jobs.ts"
 import { classOf, JobTimer } from "./JobTimes.ts"
 import { doneByAnother, type Report } from "./Reports.ts"
 import { beat, endedLeases, register, type SeenHost, type Session, unregister } from "./Sessions.ts"
+import type { Chooser } from "./Takeovers.ts"
 import type { Answer, Request } from "./GroupCommit.ts"
 
 type LeaseName = Pick<Lease, "job" | "attempt">
@@ -52,6 +53,9 @@ export class HostSession {
   private readonly timer = new JobTimer()
   /** The operator's other hosts, as of the last heartbeat. */
   private others: ReadonlyArray<SeenHost> = []
+  private isComparing = false
+  /** The uptime at which its workers were last all busy. */
+  private busyAt = -Infinity
   private draining = false
   private superseded = false
   private toTell = false
@@ -74,6 +78,16 @@ export class HostSession {
 
   private get mustChoose(): boolean {
     return mustChoose(this.can, this.others.map(({ view }) => view))
+  }
+
+  private get free(): number {
+    return freeWorkers(this.machine, Array.from(this.held.values(), ({ spec }) => spec))
+  }
+
+  private chooser(askedAt: number): Chooser | undefined {
+    if (!this.mustChoose) return undefined
+    const others = this.others.map(({ session, view: { can, draining } }) => ({ session, can, draining }))
+    return { can: this.can, free: this.free, others, idleSince: Math.max(askedAt, this.busyAt) }
   }
 
   private get record(): Session {
@@ -109,7 +123,8 @@ export class HostSession {
     const tell = this.toTell
     this.toTell = false
     const standing = yield* beat(this.needs.database, this.record, { draining: this.draining, running: this.running, tell })
-    if (standing === "alive") return yield* this.compare
+    // The next heartbeat must not wait for a slow query.
+    if (standing === "alive") return yield* Effect.asVoid(Effect.forkIn(this.compare, this.needs.scope, { startImmediately: true }))
     if (standing === "superseded") this.superseded = true
     else yield* register(this.needs.database, this.record)
     yield* this.review
@@ -118,8 +133,11 @@ export class HostSession {
 
   /** Among unequal hosts, time alone changes which jobs a host should take. So it looks at each heartbeat. */
   private readonly compare = Effect.gen({ self: this }, function*() {
+    if (this.isComparing) return
+    this.isComparing = true
     const hadToChoose = this.mustChoose
-    this.others = (yield* this.needs.allHosts).filter(({ session }) => session !== this.session)
+    const all = yield* Effect.ensuring(this.needs.allHosts, Effect.sync(() => void (this.isComparing = false)))
+    this.others = all.filter(({ session }) => session !== this.session)
     if (hadToChoose || this.mustChoose) yield* this.needs.lookAgain
   })
 
@@ -148,7 +166,6 @@ export class HostSession {
 
   private readonly ask = Effect.fnUntraced(function*(this: HostSession, most: number, wanted: () => boolean) {
     const askedAt = yield* uptime
-    const others = () => this.others.map(({ session, view: { can, draining } }) => ({ session, can, draining }))
     const leases = (yield* this.needs.ask({
       _tag: "Take",
       session: this.session,
@@ -157,7 +174,7 @@ export class HostSession {
       most,
       holds: (lease) => this.held.has(leaseKey(lease)),
       wanted,
-      chooser: () => this.mustChoose ? { can: this.can, others: others(), askedAt } : undefined
+      chooser: () => this.chooser(askedAt)
     })) as ReadonlyArray<Lease>
     if (leases.length === 0) return leases
     const now = yield* uptime
@@ -210,6 +227,7 @@ export class HostSession {
       if (spec === undefined) return false
       yield* this.needs.check(spec, output).pipe(Effect.tapError((error) => this.failed(lease, error.message, true)))
       if (takenAt !== undefined) this.timer.done(classOf(spec), endedAt - takenAt)
+      if (this.free <= 0) this.busyAt = endedAt
       return yield* this.report(lease, { _tag: "Done", output })
     })
 

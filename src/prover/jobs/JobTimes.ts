@@ -22,9 +22,9 @@ export const classOf = ({ kind, requires, size }: Classified): string => `${kind
 /** Hosts count as equals unless one needs over twice as long, because blocks differ as much. */
 export const isMuchLonger = (time: number, other: number): boolean => isMuchLater(time, other, defaultHintRules.grace)
 
-/** The times of two hosts for a class, or else for any class that both have timed. */
+/** The times of two hosts for a class, or else for another one that both have timed. Both choose the same one. */
 export const timesOf = ({ times = {} }: Timed, other: Timed, jobClass: string): readonly [number, number] | undefined => {
-  const shared = [jobClass, ...Object.keys(times)].find((each) => times[each] && other.times?.[each])
+  const shared = [jobClass, ...Object.keys(times).sort()].find((each) => times[each] && other.times?.[each])
   return shared === undefined ? undefined : [times[shared]!, other.times![shared]!]
 }
 

@@ -92,7 +92,7 @@ export const Capabilities = Schema.Struct({
   /** MiB. */
   memory: Schema.Int,
   /** Its usual milliseconds for each class of jobs that it has timed (`JobTimes.ts`). */
-  times: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite))
+  times: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite.check(Schema.isGreaterThan(0))))
 })
 export type Capabilities = typeof Capabilities.Type
 

@@ -5,20 +5,19 @@ import { Effect } from "effect"
 import type { SqlError } from "effect/sql"
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { Database } from "../store/Database.ts"
-import { chooseJobs, type OpenJob, type OtherHost } from "./HostChoice.ts"
+import { chooseJobs, type FreeHost, type OpenJob, type OtherHost } from "./HostChoice.ts"
 import { type SpecRow, specColumns } from "./JobRows.ts"
-import type { Capabilities, JobSize } from "./Jobs.ts"
+import type { JobSize } from "./Jobs.ts"
 import type { Transaction } from "./Transaction.ts"
 
 /** The reason of an attempt that ended because a faster host took its job. */
 export const takenOver = "a faster host took it over"
 
 /** A host that waits for jobs beside much faster or slower ones. */
-export interface Chooser {
-  readonly can: Capabilities
+export interface Chooser extends Pick<FreeHost, "can" | "free"> {
   readonly others: ReadonlyArray<OtherHost>
-  /** The uptime at which it asked. */
-  readonly askedAt: number
+  /** The uptime since which a worker has waited. */
+  readonly idleSince: number
 }
 
 interface OpenRow extends SpecRow {
@@ -65,10 +64,10 @@ const release = Effect.fnUntraced(function*(transaction: Transaction, database: 
 export const readyFor = Effect.fnUntraced(function*(
   transaction: Transaction,
   database: Database["Service"],
-  { askedAt, can, others }: Chooser,
+  { can, free, idleSince, others }: Chooser,
   most: number
 ): Effect.fn.Return<ReadonlyArray<number>, SqlError.SqlError> {
-  const me = { can, idleFor: (yield* uptime) - askedAt }
+  const me = { can, free, idleFor: (yield* uptime) - idleSince }
   const chosen = chooseJobs(me, others, yield* openJobs(database)).slice(0, most)
   for (const job of chosen) if (job.holder !== undefined) yield* release(transaction, database, job)
   return chosen.map(({ position }) => position)

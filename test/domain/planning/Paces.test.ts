@@ -42,3 +42,9 @@ describe("OC-3: a prover's pace", () => {
     assert.deepStrictEqual([paces.of(alice).likely, paces.sizeOf("merge")], [10_000, 3])
   })
 })
+
+it("OC-3: a feigned transit makes no peer faster than this node", () => {
+  const paces = new Paces()
+  paces.travelled(alice, 29_000, 0)
+  assert.deepStrictEqual([paces.withoutTransit(30_000, 16_000), paces.withoutTransit(8_000, 16_000)], [16_000, 8_000])
+})

@@ -1,4 +1,4 @@
-/** A whole node with a further host, in virtual time. SQLite with the heartbeats of Postgres stands in for their database. */
+/** A whole node with a further host, in virtual time. SQLite with frequent heartbeats stands in for Postgres. */
 import { expect } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Exit, Layer, Ref, Scope, Stream } from "effect"
 import * as ModelProofs from "../../../src/laboratory/ModelProofs.ts"
@@ -10,7 +10,7 @@ import { TreePlanner } from "../../../src/prover/roles/planner/TreePlanner.ts"
 import { virtual } from "./virtual.ts"
 import { worldOf } from "./world.ts"
 
-const terms = { ...LeaseTerms.defaultValue().postgres, isShared: true }
+const terms = { heartbeat: 2_000, expiry: 10_000, isShared: true }
 const machine = (seconds, capacity = 1) => ({ blockTime: () => Duration.seconds(seconds), capacity, jitter: 0 })
 const [rig, farm, cpus] = [machine(16), machine(128, 8), machine(8_000, 2)]
 
@@ -65,4 +65,13 @@ virtual("ND-4, OC-3: a rig and a farm keep up with a block every 12 s, which nei
     const cluster = yield* startCluster(rig, farm)
     expect(yield* cluster.lagIn(15)).toBeLessThanOrEqual(14)
     expect(Math.min(...cluster.proofs())).toBeGreaterThanOrEqual(15)
+  }).pipe(blocksEvery(12)))
+
+virtual("ND-4: an equal host that seems very slow after a hard block gets work again", () =>
+  Effect.gen(function*() {
+    const withHardBlock = { ...rig, blockTime: ({ header }) => Duration.seconds(header.number === 2 ? 200 : 16) }
+    yield* Effect.sleep("40 seconds")
+    const cluster = yield* startCluster(withHardBlock, withHardBlock)
+    yield* cluster.lagIn(11)
+    expect(yield* cluster.lagIn(1)).toBeLessThanOrEqual(3)
   }).pipe(blocksEvery(12)))

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import { chooseJobs, mustChoose } from "../../../src/prover/jobs/HostChoice.ts"
+import { chooseJobs, freeWorkers, mustChoose } from "../../../src/prover/jobs/HostChoice.ts"
 import { classOf, JobTimer } from "../../../src/prover/jobs/JobTimes.ts"
 import { can, spec } from "./conformance.ts"
 
@@ -16,7 +16,7 @@ const [rig, farm, cpu, newcomer] = [host("rig", 16), host("farm", 128), host("cp
 const ready = (id, more = {}) => ({ ...spec(id), holder: undefined, age: 0, troubles: 0, ...more })
 const heldBy = ({ session }, seconds, more = {}) => ready(`held by ${session}`, { holder: session, age: 1_000 * seconds, ...more })
 
-const chosen = (me, others, jobs, idleFor = 0) => chooseJobs({ can: me.can, idleFor }, others, jobs).map(({ id }) => id)
+const chosen = (me, others, jobs, idleFor = 0) => chooseJobs({ can: me.can, free: 8, idleFor }, others, jobs).map(({ id }) => id)
 
 describe("ND-4: a slow host", () => {
   it("leaves as many jobs to a faster one as that has free workers", () => {
@@ -24,9 +24,10 @@ describe("ND-4: a slow host", () => {
     expect(chosen(farm, [rig], [heldBy(rig, 1), ready("2")])).toEqual(["2"])
   })
 
-  it("leaves what an update waits for, and everything if it is over ten times as slow", () => {
-    expect(chosen(farm, [rig], [heldBy(rig, 1), ready("merge", { priority: 1 })])).toEqual([])
-    expect(chosen(cpu, [rig], [heldBy(rig, 1), ready("2")])).toEqual([])
+  it("leaves what an update waits for, for as long as it would need for that kind of job", () => {
+    const forL1 = ready("for L1", { kind: "submission", priority: 2, age: 200_000 })
+    const timed = { ...rig, can: { ...rig.can, times: { ...rig.can.times, [classOf(forL1)]: 600_000 } } }
+    expect(chosen(farm, [timed], [heldBy(rig, 1), forL1])).toEqual([])
   })
 
   it.each([
@@ -48,8 +49,20 @@ describe("ND-4: a fast host", () => {
   })
 
   it("takes over before newer jobs from a host that would hold up the chain for long", () => {
-    expect(chosen(rig, [cpu], [heldBy(cpu, 1), ready("2")])).toEqual(["held by cpu", "2"])
+    expect(chosen(rig, [cpu], [heldBy(cpu, 161), ready("2")])).toEqual(["held by cpu", "2"])
     expect(chosen(rig, [newcomer], [heldBy(newcomer, 161), ready("2")])).toEqual(["held by new", "2"])
+  })
+
+  it("takes over a kind of job that it has never done", () => {
+    const merge = { kind: "merge", priority: 1 }
+    expect(chosen(rig, [cpu], [heldBy(cpu, 1, merge)])).toEqual(["held by cpu"])
+    expect([100, 161].map((age) => chosen(rig, [newcomer], [heldBy(newcomer, age, merge)]).length)).toEqual([0, 1])
+  })
+
+  it("keeps its slot for the proof for L1 free of other jobs", () => {
+    const can = { ...rig.can, slots: 2, forUpdates: 1 }
+    const me = { can, free: freeWorkers(can, [spec("running")]), idleFor: 60_000 }
+    expect(chooseJobs(me, [farm], [ready("for L1", { kind: "submission" }), heldBy(farm, 1), ready("3")])).toMatchObject([{ id: "for L1" }])
   })
 
   it("gives an unknown host twice its own time", () => {
