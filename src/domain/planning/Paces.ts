@@ -144,8 +144,11 @@ export class Paces {
   }
 
   #add(prover: Address, sample: Sample): void {
-    const staleAt = sample.at - staleAfter * Math.max(sample.duration, this.typical ?? 0)
-    const fresh = (this.#samples.get(prover) ?? []).filter(({ at }) => at > staleAt)
+    const isFresh = ({ at }: Sample): boolean => {
+      const allowed = (sample.at - at) / staleAfter
+      return allowed < sample.duration || allowed < (this.typical ?? 0)
+    }
+    const fresh = (this.#samples.get(prover) ?? []).filter(isFresh)
     this.#samples.set(prover, [...fresh, sample].slice(-remembered))
     this.#paces.clear()
     this.#typical = undefined
