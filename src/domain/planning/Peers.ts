@@ -84,6 +84,8 @@ interface Claimed {
   since: number
   /** The first of them, which keeps others off; undefined when it has given up. */
   holder: Peer | undefined
+  /** Whether a further prover has begun it after it seemed stalled. That shows whether it is just a hard block. */
+  isProbed?: true
 }
 
 /** The planner's data about atoms. */
@@ -107,7 +109,7 @@ const mostOpen = 0.5
 const longest = 50
 /** A claim is overdue after so many times what the proof should take its prover. */
 const overdue = 1.5
-/** A claim that no one helps with has stalled after so many times its time until it is overdue. Few blocks are that hard. */
+/** A claim that no one helps with seems stalled after so many times its time until it is overdue. */
 const stalled = 8
 /** The longest suspension is the first one times 2 to the power of this. */
 const mostDoublings = 6
@@ -191,6 +193,7 @@ export class Peers {
       else {
         claimed.peers.add(peer)
         claimed.since = Math.min(claimed.since, since)
+        if (claimed.holder && now - claimed.since >= stalled * this.#due(range, claimed.holder)) claimed.isProbed = true
       }
     }
     // To name finished work must not pass for being busy.
@@ -268,6 +271,16 @@ export class Peers {
     peer.owed = { key: atomKey(range), since: dueAt }
   }
 
+  /**
+   * This node has overtaken a peer, and needs much longer than usual itself. Returns whether to give up: if the peer is a
+   * near equal, the block is hard, and the peer is far ahead.
+   */
+  isJustHard(range: Range, holder: Address): boolean {
+    const claimed = this.#claimed.get(atomKey(range))
+    if (claimed?.holder?.prover !== holder || this.#isSlow(claimed.holder)) return false
+    return claimed.isProbed = true
+  }
+
   /** Lets time pass: what is over is forgotten, and claims that came to nothing are held against their provers. */
   advance(now: number): void {
     if (now < this.#nextChange) return
@@ -304,8 +317,8 @@ export class Peers {
       const turn = late < 1 ? undefined : Math.floor(Math.log2(late))
       const plannedAt = this.#endsAt(peer, claim)
       // A late proof is expected to need as long again. But a near equal has probably met a block that is as hard here.
-      const isStalled = claim.withdrawnAt === undefined && (this.#isSlow(peer) || (claimed.peers.size === 1 && late >= stalled))
-      const endsAt = isStalled ? now + Math.abs(plannedAt - now) : plannedAt
+      const seemsStalled = late >= stalled && claimed.peers.size === 1 && !claimed.isProbed
+      const endsAt = claim.withdrawnAt === undefined && (this.#isSlow(peer) || seemsStalled) ? now + Math.abs(plannedAt - now) : plannedAt
       claims.push({ prover: peer.prover, since: claim.since, expiresAt, endsAt, overdueAt: claimed.since + due, turn })
     }
     return claims.length < 2 ? claims : claims.sort((a, b) => a.since - b.since)

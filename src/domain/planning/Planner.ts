@@ -373,8 +373,11 @@ export class Planner<P extends Piece> {
 
   /** A trial goes on beside another prover's proof: see `Trials.ts`. */
   #whyToStop(running: RunningAtom<P>, now: number): Stopped | undefined {
-    const { atom, since } = running
-    if (this.#open.has(atom)) return this.#yields(running, now) ? "yielded" : undefined
+    const { atom, reason, since } = running
+    if (this.#open.has(atom)) {
+      const isLate = reason._tag === "Helps" && reason.overtakes && isMuchLater(now - since, this.#peers.expected(atom), this.#rules.grace)
+      return this.#yields(running, now) || (isLate && this.#peers.isJustHard(atom, reason.holder)) ? "yielded" : undefined
+    }
     if (!isTrial(running) || atom.from < this.forest.tip) return "superseded"
     if (this.usualTime === undefined) return undefined
     const soonest = Math.min(...this.#members.map(({ prover }) => this.#peers.expected(atom, prover)))

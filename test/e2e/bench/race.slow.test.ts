@@ -121,6 +121,11 @@ describe("OC-3: blocks of unequal cost that arrive one by one", () => {
     assert.isAtMost(run({ blocks: streamFor(10, { killers: harshKillers }) }).crowd, 5)
   })
 
+  it("killers of up to 100 times do not make the usual blocks wait", () => {
+    const blocks = blockStream({ seed: "1/0", blocks: 500, killers: harshKillers, pace: { load: 0.75, provers: 10 } })
+    assert.isAtMost(quantile(lagsOf(blocks, run({ seed: "1/0", blocks }).provenAt).proven, 0.5), 22)
+  })
+
   it("three provers that race fall behind like one, and keep up when they share", () => {
     const blocks = streamFor(3, { killers: undefined, pace: 12_000 })
     const lag = (options: Partial<RaceOptions>) => quantile(lagsOf(blocks, run({ blocks, ...options }).provenAt).settleable, 0.99)
