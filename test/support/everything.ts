@@ -48,7 +48,7 @@ const parts: Readonly<Record<string, Part>> = {
   test: [25, "test"],
   slow: [60, "slow"],
   heavy: [240, "heavy"],
-  long: [45, "long"],
+  long: [120, "long"],
   contracts: [20, "contracts"],
   fuzz: [180, "fuzz", "--", "--cases", "100000"],
   attacks: [30, "attacks"],

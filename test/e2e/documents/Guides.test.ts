@@ -19,7 +19,7 @@ const followed = {
   "docs/rollup/simulate.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/rollup/validators.md": "test/e2e/guides/Validators.heavy.test.ts",
   "docs/rollup/your-own-rollup.md": "test/e2e/package.heavy.test.ts",
-  "examples/bridge/README.md": "test/e2e/examples/Bridge.heavy.test.ts",
+  "examples/bridge/README.md": "test/e2e/examples/Bridge.long.test.ts",
   "examples/cometbft/README.md": "test/e2e/examples/CometBft.long.test.ts",
   "examples/evm/README.md": "test/e2e/examples/Evm.heavy.test.ts",
   "examples/op-stack/README.md": "test/e2e/op-stack/settling.ts",
@@ -92,7 +92,7 @@ const listed = {
   "docs/rollup/proof-systems.md": {
     "run by test/e2e/package.heavy.test.ts": ["lignum keys build --circuit counter.circom --directory keys"],
     "run by test/e2e/guides/Operator.heavy.test.ts": ["lignum check prover keys --ledger http://127.0.0.1:4600"],
-    "run by test/proofs/honk/OwnRulesMerged.heavy.test.ts, with a setup for development": [
+    "run by test/proofs/honk/OwnRulesMerged.long.test.ts, with a setup for development": [
       "lignum keys build --circuit rules.nr --crs crs --directory keys"
     ],
     "NOT RUN: it needs the internet. test/proofs/honk/SetupFetch.slow.test.ts downloads from a server of its own": [

@@ -98,6 +98,8 @@ describe("an install", () => {
       await expectRehearsalOfAnvil(shell)
     })
 
+    if (!isLongForm) return
+
     it.skipIf(!hasGo)("settles a running geth by docs/rollup/rehearsal.md, and pays both provers", async () => {
       const shell = newShell()
       await shell.run(commandsOf("For the whole machine"))
@@ -118,8 +120,6 @@ describe("an install", () => {
       assert.deepStrictEqual(provers.map(({ earnedWei }) => BigInt(earnedWei) > 0n), [true, true])
       await shell.run("grep -q MOCKS log && ls rehearsal/rollup.json rehearsal/run-1/validator-4.log && ! ls rehearsal/run-1/*.pid")
     })
-
-    if (!isLongForm) return
 
     it("from git settles an update", async () => {
       const shell = newShell()

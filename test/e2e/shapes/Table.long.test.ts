@@ -6,3 +6,5 @@ import { settles, systems } from "./settles.ts"
 describe.each(["Groth16", "UltraHonk"])("%s", (name) => {
   it.live("settles on one host", () => settles(systems[name], false))
 })
+
+it.live("UltraHonk settles on several hosts with Postgres", () => settles(systems.UltraHonk, true), { tags: ["postgres"] })

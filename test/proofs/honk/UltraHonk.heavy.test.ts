@@ -15,7 +15,7 @@ import { ProofSystem, type Submission } from "../../../src/proofs/ProofSystem.ts
 import { alice, bob, flipBit, headers, quiet, withBytes, withStatement, witnesses } from "../fixture.ts"
 import { verifierOnL1 } from "../onL1.ts"
 
-/** Making these proofs takes minutes, and `OwnRulesMerged.heavy.test.ts` makes one of each kind. */
+/** Making these proofs takes minutes, and `OwnRulesMerged.long.test.ts` makes one of each kind. */
 const recording = new URL("recordedMerge.json", import.meta.url)
 
 const Recording = Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({
