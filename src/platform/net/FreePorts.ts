@@ -2,6 +2,7 @@
  * Finds out which ports are free.
  */
 import { Effect, Random } from "effect"
+import { createSocket } from "node:dgram"
 import { once } from "node:events"
 import { createServer } from "node:net"
 import { retry } from "../telemetry/Retry.ts"
@@ -16,14 +17,30 @@ export const tryPort = async (port: number, host = "127.0.0.1"): Promise<void> =
 /** Linux gives the ports from 32768 on to outgoing connections. A server that starts later, or restarts, could find such a port in use. */
 const unassignedPort = Random.nextIntBetween(12_000, 32_767)
 
+/**
+ * Keeps lignum's other processes from choosing a port, for as long as this one runs. Trying a port is not enough: it
+ * looks free until its server has started, and again while that restarts. So the process holds the UDP port of the
+ * same number, which no server of lignum needs, and which the system releases even after a crash.
+ */
+const claim = async (port: number): Promise<void> => {
+  const socket = createSocket("udp4").bind(port, "127.0.0.1").unref()
+  try {
+    await once(socket, "listening")
+    await tryPort(port)
+  } catch (error) {
+    socket.close()
+    throw error
+  }
+}
+
 const freePort = unassignedPort.pipe(
-  Effect.tap((port) => Effect.tryPromise(() => tryPort(port))),
+  Effect.tap((port) => Effect.tryPromise(() => claim(port))),
   retry({ what: "find a free port", pause: 0, times: 100 }),
   Effect.orDie
 )
 
 /**
- * Finds free loopback ports. They stay free unless another program asks for the same number.
+ * Finds free loopback ports. They stay free unless a program other than lignum asks for the same number.
  *
  * @param reserved ports that are free now, and that the caller will use for something else
  */
