@@ -4,6 +4,7 @@
 import { Wei } from "../domain/Amount.ts"
 import { BlockRef } from "../domain/Block.ts"
 import { Checkpoint, QuorumCertificate } from "../domain/Checkpoint.ts"
+import { zeroAddress } from "../domain/Hash.ts"
 import { ValidatorSet } from "../domain/QuorumCertificate.ts"
 import type { Emission } from "../domain/contracts/Emission.ts"
 import * as Events from "../chains/l1/Events.ts"
@@ -73,6 +74,10 @@ export const eventOf = (emission: Emission, at: Events.L1Position): ReadonlyArra
       ]
     case "TurnMissed":
       return [new Events.TurnMissed({ at, turn: emission.turn, holder: emission.holder, lost: emission.lost })]
+    case "RunBooked": {
+      const { deputy, lastBlock, leader } = emission
+      return [new Events.RunBooked({ at, booking: { leader, deputy: deputy === zeroAddress ? null : deputy, lastBlock } })]
+    }
     case "ProverRegistered":
       return [new Events.ProverRegistered({ at, prover: emission.prover, position: emission.position })]
     case "ProverLeft":

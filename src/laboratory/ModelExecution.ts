@@ -74,6 +74,8 @@ const eventFor = (
       return { ...by, _tag: "Claim", account: call.account, refused: false }
     case "flag":
       return { ...by, _tag: call.petition ? "Petition" : "Flag" }
+    case "book":
+      return { ...by, _tag: "Book", prover: call.prover }
     case "checkpoint":
       return { ...by, _tag: "RegisterCheckpoint", checkpoint: call.checkpoint, certificate: call.certificate, signatureHolds: signatureHolds(call) }
     case "install":

@@ -97,7 +97,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
     const raw = rawOf(new ModelTransaction({ sender: account, nonce, gas, ...fees, call }))
     return { nonce, raw, hash: hashOf(raw) }
   }
-  const ownCalls: ReadonlyArray<ModelCall["kind"]> = ["update", "redundant", "announce", "revert", "claim", "flag", "nothing"]
+  const ownCalls: ReadonlyArray<ModelCall["kind"]> = ["update", "redundant", "announce", "revert", "claim", "flag", "book", "nothing"]
   const checkOwn = ({ hash, nonce, raw }: SignedTransaction) => {
     const { call, nonce: signed, sender } = transactionOf(raw)
     return sender === account && signed === nonce && hashOf(raw) === hash && ownCalls.includes(call.kind)

@@ -43,6 +43,7 @@ export const ModelCall = Schema.Union([
   Schema.Struct({ kind: Schema.Literal("revert"), fallback: Checkpoint, oldest: Checkpoint }),
   Schema.Struct({ kind: Schema.Literal("claim"), account: Address }),
   Schema.Struct({ kind: Schema.Literal("flag"), petition: Schema.optionalKey(Schema.Boolean) }),
+  Schema.Struct({ kind: Schema.Literal("book"), prover: Address }),
   /** A checkpoint with its certificate (CP-1, CP-2). */
   Schema.Struct({ kind: Schema.Literal("checkpoint"), checkpoint: Checkpoint, certificate: QuorumCertificate }),
   /** Installs the named successor (ST-10). */
@@ -117,6 +118,7 @@ export const modelGas = (call: ModelCall, isLate = false): bigint => {
     case "revert":
     case "install":
       return 120_000n
+    case "book":
     case "join":
     case "leave":
       return 100_000n

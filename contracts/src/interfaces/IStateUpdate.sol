@@ -3,6 +3,7 @@ pragma solidity 0.8.37;
 
 import {Designation} from "../Parameters.sol";
 import {Checkpoint, Leaf} from "../Types.sol";
+import {IBookings} from "./IBookings.sol";
 import {ICheckpointRegistry} from "./ICheckpointRegistry.sol";
 import {IProofVerifier} from "./IProofVerifier.sol";
 import {IProverRegistry} from "./IProverRegistry.sol";
@@ -146,6 +147,11 @@ interface IStateUpdate {
     /// @param prover The prover.
     /// @param sender The account; zero for none.
     event SenderNamed(address indexed prover, address indexed sender);
+    /// @notice A prover has booked a run, by itself or by settling its last one (ST-12).
+    /// @param leader The prover.
+    /// @param deputy The prover that may settle the run second; zero for none.
+    /// @param lastBlock Number of the run's last block.
+    event RunBooked(address indexed leader, address deputy, uint64 lastBlock);
 
     /// @notice At deployment: the proof deadline must be after the end of the first turn.
     error CP4_DeadlineBeforeTurn(uint256 proofDeadline, uint256 turnsEnd);
@@ -236,8 +242,18 @@ interface IStateUpdate {
     error ST11_CannotResume(bytes32 id, uint64 tipNumber);
     /// @notice Each run needs its own update. End this one at block `lastBlock` or before.
     error ST12_BeyondRun(uint256 lastBlock);
-    /// @notice Until `endsAt`, only `leader` or its named sender may settle this run. Share the proofs, or wait.
+    /// @notice This run is kept for `leader`, and then for its deputy, until `endsAt`. Share the proofs, or wait.
     error ST12_NotYourRun(address leader, uint256 endsAt);
+    /// @notice This rollup has an open race, so there is nothing to book.
+    error ST12_NoLedRuns();
+    /// @notice Only `prover` or its named sender may book for it. Call `nameSender` from the prover's account.
+    error ST12_NotTheProver(address prover);
+    /// @notice Only a registered prover may book. Register `prover` first.
+    error ST12_NotRegistered(address prover);
+    /// @notice The prover holds the run that ends at block `lastBlock`. Book again when that run is settled.
+    error ST12_AlreadyBooked(uint256 lastBlock);
+    /// @notice Only the state update may change its bookings. Call its function `book`.
+    error ST12_OnlyStateUpdate();
     /// @notice At deployment: led runs need a vault with `updateBlocks` and without assigned blocks.
     error ST12_RulesConflict();
     /// @notice At deployment: give the refund's figures for every verifier or for none, with `stepHeaders` above zero.
@@ -258,7 +274,11 @@ interface IStateUpdate {
     /// @param update The transition and its proof.
     function submitOrRevert(Update calldata update) external;
 
-    /// @notice Lets one more account send the updates of the runs that the caller leads, so that the key of the bond
+    /// @notice Books the first free run after the present one (ST-12). A successor begins without bookings.
+    /// @param prover The caller, or a prover that has named the caller as its sender.
+    function book(address prover) external;
+
+    /// @notice Lets one more account book and settle runs for the caller, so that the key of the bond
     /// can stay offline (ST-12). Only a successor that skips proofs must be told again.
     /// @param sender The account; zero for none.
     function nameSender(address sender) external;
@@ -359,6 +379,10 @@ interface IStateUpdate {
     /// @return Seconds; zero for an open race.
     function leadTime() external view returns (uint32);
 
+    /// @notice The contract that has the booked runs (ST-12).
+    /// @return The contract; zero for an open race.
+    function bookings() external view returns (IBookings);
+
     /// @notice The account that may send the updates of a prover's runs beside the prover (ST-12).
     /// @param prover The prover.
     /// @return The account; zero for none.
@@ -372,7 +396,7 @@ interface IStateUpdate {
     /// @notice The revision of the rules. The first state update of lignum does not have this function.
     /// @return 2: `boundary` demands a checkpoint (ST-9), and no merge is paid twice (RW-3). 3: also has
     /// `submitOrRevert`, led runs (ST-12), `refundGasOf` and `resumeAt`. 4: keeps its predecessor's open blocks and
-    /// senders (ST-10). 5: has `announceEarlyRevert`.
+    /// senders (ST-10). 5: has `announceEarlyRevert`. 6: provers book their runs, which no longer rotate.
     function revision() external view returns (uint8);
 
     /// @notice Whether a bridge may open a block (ST-9), and whether an update may start there (ST-1). A

@@ -74,6 +74,8 @@ export const encodeCall = ({ feeSignal, revertIfLost, stateUpdate, vault }: Call
       const args = [encodeCheckpoint(call.fallback), encodeCheckpoint(call.oldest)] as const
       return { to: stateUpdate, data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "revertUnproven", args }) }
     }
+    case "book":
+      return { to: stateUpdate, data: encodeFunctionData({ abi: stateUpdateAbi, functionName: "book", args: [call.prover] }) }
     case "claim":
       return { to: vault, data: encodeFunctionData({ abi: rewardVaultAbi, functionName: "claim", args: [call.account] }) }
     case "flag":
@@ -94,7 +96,7 @@ export const isNodeCall = (
   { data, to }: EncodedCall
 ): boolean => {
   const functions = [
-    ...(["submit", "submitOrRevert", "submitRedundant", "announceRevert", "revertUnproven"] as const).map((name) =>
+    ...(["submit", "submitOrRevert", "submitRedundant", "announceRevert", "revertUnproven", "book"] as const).map((name) =>
       [stateUpdates, getAbiItem({ abi: stateUpdateAbi, name })] as const
     ),
     [new Set([vault]), getAbiItem({ abi: rewardVaultAbi, name: "claim" })],

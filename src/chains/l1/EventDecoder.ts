@@ -6,7 +6,8 @@ import { getAddress, type Log, parseEventLogs, toEventSelector } from "viem"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { BlockRef } from "../../domain/Block.ts"
 import { Checkpoint, QuorumCertificate } from "../../domain/Checkpoint.ts"
-import { BlockHash, type Bytes32, CheckpointId, HexBytes, toAddress, TransactionHash } from "../../domain/Hash.ts"
+import type { Booking } from "../../domain/contracts/Bookings.ts"
+import { BlockHash, type Bytes32, CheckpointId, HexBytes, toAddress, TransactionHash, zeroAddress } from "../../domain/Hash.ts"
 import { ValidatorKey, ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { checkpointRegistryAbi, creditKinds, feeSignalAbi, proverRegistryAbi, reserves, rewardVaultAbi, stateUpdateAbi } from "./contracts/abi.ts"
 import * as Events from "./Events.ts"
@@ -34,6 +35,12 @@ export const decodeValidators = ({ epoch, keys }: { readonly epoch: bigint; read
   const [first, ...rest] = splitKeys(keys).map((key) => ValidatorKey.make(key as never))
   return new ValidatorSet({ epoch, publicKeys: [first!, ...rest] })
 }
+
+export const decodeBooking = (booking: { readonly leader: string; readonly deputy: string; readonly lastBlock: bigint }): Booking => ({
+  leader: toAddress(booking.leader),
+  deputy: booking.deputy === zeroAddress ? null : toAddress(booking.deputy),
+  lastBlock: blockNumber(booking.lastBlock)
+})
 
 /** A log with the time of its L1 block, which not every provider returns. */
 export type TimedLog = Log & { readonly blockTimestamp: bigint }
@@ -199,6 +206,8 @@ export const decodeEvents = (logs: ReadonlyArray<TimedLog>): ReadonlyArray<L1Eve
           })
         ]
       }
+      case "RunBooked":
+        return [new Events.RunBooked({ at, booking: decodeBooking(log.args) })]
       case "ProverRegistered":
         return [new Events.ProverRegistered({ at, prover: toAddress(log.args.prover), position: Number(log.args.position) })]
       case "ProverLeft":

@@ -5,6 +5,7 @@ import { Schema } from "effect"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { BlockRef } from "../../domain/Block.ts"
 import { Checkpoint, QuorumCertificate } from "../../domain/Checkpoint.ts"
+import { Booking } from "../../domain/contracts/Bookings.ts"
 import { Address, BlockHash, Bytes32, CheckpointId, TransactionHash } from "../../domain/Hash.ts"
 import { ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { creditKinds, reserves } from "./contracts/abi.ts"
@@ -239,6 +240,9 @@ export class TopUpsLimited extends Schema.TaggedClass<TopUpsLimited>()("TopUpsLi
   limit: Wei
 }) {}
 
+/** A prover has booked a run, by itself or by settling its last one (ST-12). */
+export class RunBooked extends Schema.TaggedClass<RunBooked>()("RunBooked", { at: L1Position, booking: Booking }) {}
+
 export const L1Event = Schema.Union([
   CheckpointRegistered,
   ValidatorSetChanged,
@@ -267,6 +271,7 @@ export const L1Event = Schema.Union([
   Flagged,
   MultiplierRaised,
   PetitionCarried,
-  TopUpsLimited
+  TopUpsLimited,
+  RunBooked
 ])
 export type L1Event = typeof L1Event.Type

@@ -127,6 +127,8 @@ export type Call =
   | { readonly kind: "claim"; readonly account: Address }
   /** Flags that the price of proving is too low (FM-3), or signs the petition for a higher one (FM-8). */
   | { readonly kind: "flag"; readonly petition?: boolean }
+  /** Books the first free run for a prover (ST-12). */
+  | { readonly kind: "book"; readonly prover: Address }
 
 /** A signed transaction. If several have the same nonce, L1 executes at most one of them. */
 export interface SignedTransaction {

@@ -8,11 +8,14 @@ import { Schema, Struct } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Assignment, assignmentWithin, noAssignment } from "../../domain/contracts/Assignment.ts"
 import { available, Books, emptyBooks, lapse, reserve } from "../../domain/contracts/Audit.ts"
+import { beyondTip, Booking } from "../../domain/contracts/Bookings.ts"
+import type { Rota } from "../../domain/contracts/Lead.ts"
 import { rulesOf, type WithMarket } from "../../domain/contracts/MarketRules.ts"
 import { BlockRef } from "../../domain/Block.ts"
 import { Checkpoint, QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { Address, CheckpointId, TransactionHash, zeroAddress } from "../../domain/Hash.ts"
 import { ValidatorSet } from "../../domain/QuorumCertificate.ts"
+import { Miss, missesAfter } from "../../domain/settling/Booking.ts"
 import { CheckpointsReverted, Credited, type L1Event, L1Position, RedundancyOpened, StateUpdated } from "./Events.ts"
 
 /** A registered checkpoint beyond the tip that no revert has removed (CP-4). */
@@ -122,6 +125,10 @@ export const RollupState = Schema.Struct({
   assignees: Schema.optionalKey(Schema.Int),
   /** Their number when a successor took office, until its first update. Use `ifLed` (ST-12). */
   leaders: Schema.optionalKey(Schema.Int),
+  /** The booked runs beyond the tip, in order (ST-12). */
+  bookings: Schema.optionalKey(Schema.Array(Booking)),
+  /** The registered provers that have missed their last run. A snapshot begins without any. */
+  misses: Schema.optionalKey(Schema.Array(Miss)),
   /** The newest epoch whose flags reached the quorum, and the multiplier since then, in millionths (FM-3). */
   raise: Schema.NullOr(Schema.Struct({ epoch: Schema.BigIntFromString, multiplier: Schema.BigIntFromString })),
   /** Whether a petition was carried since the last update (FM-8). */
@@ -179,10 +186,15 @@ export const ifAssigned = ({ assignees = 0, provers }: Pick<RollupState, "assign
   among: assignees
 })
 
-/** The provers that runs go round if the rollup has led runs (ST-12). */
+/** The provers that can lead if the rollup has led runs (ST-12). */
 export const ifLed = (state: Pick<RollupState, "assignees" | "leaders" | "provers">): Assignment => ({
   order: state.provers,
   among: state.leaders ?? state.assignees ?? 0
+})
+
+export const rotaOf = (state: Pick<RollupState, "assignees" | "bookings" | "leaders" | "provers">): Rota => ({
+  assignment: ifLed(state),
+  bookings: state.bookings ?? []
 })
 
 /** Whose proofs earn the prover fees of the blocks beyond the tip (RW-13). */
@@ -238,8 +250,16 @@ const withOwnLeaf = (state: RollupState, { at, kind }: Credited): RollupState =>
 
 const isOwnDeed = ({ own: { deeds } }: RollupState, { at }: L1Event): boolean => deeds[deeds.length - 1]?.at.transaction === at.transaction
 
+/** Drops the bookings that an update has settled, and notes who has missed them. */
+const withoutSettledRuns = (state: RollupState, { at, submitter, to }: StateUpdated): RollupState => {
+  const { bookings, misses = [], provers } = state
+  if (bookings === undefined) return state
+  const missed = missesAfter(misses, bookings, { submitter, toNumber: to.number, at: at.timestamp })
+  return { ...state, bookings: beyondTip(bookings, to.number), misses: missed.filter(({ prover }) => provers.includes(prover)) }
+}
+
 const settled = (before: RollupState, event: StateUpdated, account: Address): RollupState => {
-  const state = Struct.omit(before, ["isPetitioned", "leaders"])
+  const state = Struct.omit(withoutSettledRuns(before, event), ["isPetitioned", "leaders"])
   const passed = state.beyond.filter(({ checkpoint }) => checkpoint.number <= event.to.number)
   const continuedBy = state.beyond.find(({ checkpoint }) => checkpoint.number >= event.to.number)?.checkpoint
   const next: RollupState = {
@@ -273,11 +293,11 @@ const settled = (before: RollupState, event: StateUpdated, account: Address): Ro
 }
 
 /**
- * Another state update takes office (ST-10). The idle clock and the age bonuses start anew. An announced revert and this node's redundancy
- * turns stay with the predecessor.
+ * Another state update takes office (ST-10). The idle clock and the age bonuses start anew. An announced revert, the bookings
+ * and this node's redundancy turns stay with the predecessor.
  */
 const inNewOffice = (state: RollupState, since: bigint): RollupState => ({
-  ...state,
+  ...Struct.omit(state, ["bookings", "misses"]),
   successor: null,
   predecessors: state.predecessors + 1,
   switchedOff: [],
@@ -335,6 +355,8 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
       return { ...state, turn: { transaction: event.at.transaction, holder: event.holder, bounty: event.bounty } }
     case "StateUpdated":
       return settled(state, event, account)
+    case "RunBooked":
+      return { ...state, bookings: [...state.bookings ?? [], event.booking] }
     case "RedundancyOpened": {
       const last = state.updates[state.updates.length - 1]?.event
       return event.holder === account && last?.to.hash === event.to

@@ -10,13 +10,16 @@ import type { RollupState } from "./RollupState.ts"
 type Port = Pick<L1["Service"], "deployedParameters">
 type Office = Pick<RollupState, "predecessors" | "successor">
 
-/** The parameters of the state update in office. While a successor is named, the file may already be the successor's. */
+/**
+ * The parameters of the state update in office. While a successor is named, the file may already be the successor's.
+ * And no file says whether led runs are booked, or still rotate (ST-12).
+ */
 export const askParameters = (
   { deployedParameters }: Port,
   { predecessors, successor }: Office,
   configured: ProtocolParameters
 ): Effect.Effect<ProtocolParameters, L1Unavailable> =>
-  (predecessors === 0 && successor === null) || deployedParameters === undefined
+  (predecessors === 0 && successor === null && !configured.market?.leadTime) || deployedParameters === undefined
     ? Effect.succeed(configured)
     : deployedParameters(configured)
 

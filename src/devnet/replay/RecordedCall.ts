@@ -85,6 +85,8 @@ const toStateUpdate: CallDecoder = ({ at, baseFee, data, sender }) => {
     }
     case "nameSender":
       return { _tag: "NameSender", sender, at, account: toAddress(call.args[0]) }
+    case "book":
+      return { _tag: "Book", sender, at, prover: toAddress(call.args[0]) }
     case "submitRedundant": {
       const [{ mergers, provers, system, transition: stated }] = call.args
       const from = new BlockRef({ number: BlockNumber.make(Number(stated.fromNumber)), hash: BlockHash.make(stated.from) })

@@ -64,6 +64,7 @@ interface EmissionArguments {
   readonly Resumed: { readonly checkpointId: CheckpointId; readonly toHash: BlockHash; readonly toNumber: BlockNumber }
   readonly VerifierSwitchedOff: { readonly system: number }
   /** ST-12. */
+  readonly RunBooked: { readonly leader: Address; readonly deputy: Address; readonly lastBlock: BlockNumber }
   readonly SenderNamed: { readonly prover: Address; readonly sender: Address }
   /** ST-6. */
   readonly ProverRegistered: { readonly prover: Address; readonly position: number }

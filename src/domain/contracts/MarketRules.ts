@@ -43,6 +43,8 @@ export const MarketRules = Schema.Struct({
   signalIdle: Uint32,
   /** Seconds in which only the leader of a run may settle it (ST-12). A successor can change it. */
   leadTime: Schema.optionalKey(Uint32),
+  /** True if L1 shows that the state update has no bookings yet. Its runs go round all registered provers. */
+  rotates: Schema.optionalKey(Schema.Boolean),
   /**
    * The state update's figures for each verifier, in the order of their ids. They replace `refundBlockGas` and
    * `refundUpdateGas`, which belong to the vault. A successor can change them.

@@ -16,6 +16,8 @@ import type { Emission, Outcome } from "./Emission.ts"
 import { acceptGovernor, nameGovernor } from "./Governor.ts"
 import { rulesOf } from "./MarketRules.ts"
 import { type Petition, signPetition } from "./Petition.ts"
+import type { Booking } from "./Bookings.ts"
+import { book, lineIn, nameSender } from "./LedRuns.ts"
 import * as Provers from "./Provers.ts"
 import type { Redundancy } from "./Redundancy.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
@@ -29,7 +31,6 @@ import {
   type Boundary,
   type Chain,
   type EarlyRevert,
-  nameSender,
   revertUnproven,
   type Sending,
   submit,
@@ -72,6 +73,8 @@ export type Event =
     | ({ readonly _tag: "SubmitUpdate"; readonly update: Update; readonly proofHolds: boolean; readonly baseFee: bigint } & Pick<Sending, "revertIfLost">)
     /** `StateUpdate.nameSender`. */
     | { readonly _tag: "NameSender"; readonly account: Address }
+    /** `StateUpdate.book`. */
+    | { readonly _tag: "Book"; readonly prover: Address }
     /** `StateUpdate.submitRedundant`. */
     | { readonly _tag: "SubmitRedundant"; readonly redundancy: Redundancy; readonly proofHolds: boolean }
     /** `StateUpdate.announceRevert`. */
@@ -214,6 +217,8 @@ export const step = (state: State, event: Event): Stepped => {
       return chained(state, submit(state, event.update, event.proofHolds, event.baseFee, at, event))
     case "NameSender":
       return chained(state, Result.succeed(nameSender(state, sender, event.account)))
+    case "Book":
+      return chained(state, book(state, event.prover, sender))
     case "SubmitRedundant":
       return chained(state, submitRedundant(state, sender, event.redundancy, event.proofHolds, at))
     case "AnnounceRevert":
@@ -291,6 +296,8 @@ export interface Observation {
     /** The account that may send its updates; the zero address for none (ST-12). */
     readonly sender: Address
   }>
+  /** The bookings beyond the tip (ST-12). */
+  readonly bookings: ReadonlyArray<Booking>
   readonly totalReputation: bigint
   readonly unallocated: bigint
   /** Missing prover fees of settled blocks (RW-9). */
@@ -348,6 +355,7 @@ export const observe = (state: State, at: bigint, accounts: ReadonlyArray<Addres
         sender: office.senders?.get(account) ?? zeroAddress
       }
     }),
+    bookings: lineIn(office),
     totalReputation: totalAt(vault.totalReputation, at, halfLife),
     unallocated: vault.unallocated + vault.debts.backed,
     owed: vault.debts.owed,

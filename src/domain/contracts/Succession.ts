@@ -4,6 +4,7 @@
 import { Result } from "effect"
 import type { Checkpoint, ProverTotals } from "../Checkpoint.ts"
 import { type Address, type BlockHash, zeroAddress } from "../Hash.ts"
+import type { StoredBooking } from "./Bookings.ts"
 import type { Outcome } from "./Emission.ts"
 import { isCaller, requireUnexpired } from "./Governor.ts"
 import { type MarketRules, rulesOf } from "./MarketRules.ts"
@@ -20,7 +21,7 @@ export interface Candidate {
   /** The checkpoint at which it resumes after a false tip (ST-11). Without one, it goes on from the tip. */
   readonly resumeAt?: Checkpoint
   /** Default: those of its predecessor. */
-  readonly rules?: Pick<MarketRules, "leadTime" | "refunds">
+  readonly rules?: Pick<MarketRules, "leadTime" | "refunds" | "rotates">
 }
 
 export interface Office {
@@ -36,6 +37,8 @@ export interface Office {
   readonly decisions: bigint
   /** The account that may send a leader's updates, by leader (ST-12). */
   readonly senders?: ReadonlyMap<Address, Address> | undefined
+  /** The bookings beyond the tip. A successor begins without any (ST-12). */
+  readonly bookings?: ReadonlyArray<StoredBooking> | undefined
   /** The predecessors' blocks that bridges may still open. No update can start at one. */
   readonly inherited?: ReadonlyMap<BlockHash, Boundary>
 }

@@ -2,7 +2,6 @@
  * The proven tip (ST-1 to ST-7), its revert (CP-4) and its second proof (RW-4): the pure `StateUpdate`.
  */
 import { Result } from "effect"
-import { max } from "effect/BigInt"
 import { BlockNumber } from "../Amount.ts"
 import { BlockRef } from "../Block.ts"
 import type { Checkpoint, ProverTotals } from "../Checkpoint.ts"
@@ -13,7 +12,7 @@ import { redundantEarnings, type StatedTransition, transitionClaim } from "./Tra
 import { ageBonus } from "./Rewards.ts"
 import type { Emission, Outcome } from "./Emission.ts"
 import { requireGovernor, requireUnexpired } from "./Governor.ts"
-import { leadAt } from "./Lead.ts"
+import { requireLead } from "./LedRuns.ts"
 import { rulesOf } from "./MarketRules.ts"
 import type { Provers } from "./Provers.ts"
 import { type Redundancy, redundancyHolder } from "./Redundancy.ts"
@@ -126,37 +125,6 @@ const designate = (chain: Chain, submitter: Address, toNumber: BlockNumber, now:
   return decided(own ? holder : undefined, bounty, effects, { ...turn, bountyOpen: bountyOpen && !own })
 }
 
-/** ST-12: the update ends within the tip's run, and comes from the leader while the lead lasts. */
-const requireLead = (
-  chain: Chain,
-  update: Update,
-  toNumber: BlockNumber,
-  sender: Address,
-  now: bigint
-): Result.Result<void, Refusal> => {
-  const { office, parameters, provers, registry, tip } = chain
-  if ((rulesOf(parameters).leadTime ?? 0) === 0) return Result.void
-  const oldest = update.checkpoints.find(({ number }) => number > tip.number)!
-  const lead = leadAt(parameters, {
-    tip: tip.number,
-    updatedAt: tip.updatedAt,
-    since: max(registry.records.get(oldest.id)!.registeredAt, office.since),
-    assignment: { order: provers.order.map(({ prover }) => prover), among: tip.proversThen },
-    inFallback: turnAt(chain, now).inFallback
-  }, now)
-  if (lead === undefined) return Result.void
-  const { endsAt, lastBlock, leader } = lead
-  if (toNumber > lastBlock) return refuse("ST12_BeyondRun", BigInt(lastBlock))
-  const isAllowed = now >= endsAt || sender === leader || sender === office.senders?.get(leader)
-  return isAllowed ? Result.void : refuse("ST12_NotYourRun", leader, endsAt)
-}
-
-/** Lets another account send the updates of the runs that a prover leads (ST-12). */
-export const nameSender = (chain: Chain, prover: Address, sender: Address): Outcome<Chain> => ({
-  state: { ...chain, office: { ...chain.office, senders: new Map(chain.office.senders).set(prover, sender) } },
-  effects: [{ _tag: "SenderNamed", prover, sender }]
-})
-
 /** How many of the leaves are proven already (ST-1); all of them where nothing is left to prove, or too little. */
 const overlapOf = ({ boundaries, tip }: Chain, { from, leaves, tooFew }: Update): Result.Result<number, Refusal> => {
   if (leaves.length === 0) return refuse("ST1_NoBlocks")
@@ -229,7 +197,7 @@ export const submit = (
     const toNumber = BlockNumber.make(tip.number + leaves.length)
     const toHash = leaves[leaves.length - 1]!.blockHash
     const checkpointId = yield* requireContinued(chain, update.checkpoints, toNumber, toHash)
-    yield* requireLead(chain, update, toNumber, sender, now)
+    const led = yield* requireLead(chain, { sender, checkpoints: update.checkpoints, toNumber }, now)
     yield* requireProven(chain, update.system, update.mergers, proofHolds)
 
     const { bounty, effects, payee, running } = yield* designate(chain, submitter, toNumber, now)
@@ -285,9 +253,10 @@ export const submit = (
         },
         boundaries,
         claimed,
+        office: led.state,
         vault: paid.state
       },
-      effects: [...effects, ...forfeits.effects, moved, ...refunded.effects, ...paid.effects, ...opened.effects]
+      effects: [...led.effects, ...effects, ...forfeits.effects, moved, ...refunded.effects, ...paid.effects, ...opened.effects]
     }
   })
 

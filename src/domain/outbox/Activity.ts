@@ -129,7 +129,8 @@ const deeds: Readonly<Record<OutgoingKind, string>> = {
   announce: "announce a revert",
   revert: "revert unproven checkpoints",
   claim: "claim rewards",
-  flag: "flag the price"
+  flag: "flag the price",
+  book: "book a run"
 }
 
 /** Whether a hold delays the replacement, and not the transaction that was sent. */

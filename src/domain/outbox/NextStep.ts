@@ -235,14 +235,14 @@ const replace = (situation: Situation): Step => {
 }
 
 /**
- * A claim or a flag would keep updates waiting until gas is as cheap again as it was. So would an update whose
+ * A claim, a flag or a booking would keep updates waiting until gas is as cheap again as it was. So would an update whose
  * earnings were computed at a lower base fee, although its refund and its bonus have grown since.
  */
 const withoutReplacement = (situation: Situation, hold: NoBid): Step => {
   const { account: { market }, flight: { fees, outgoing: { cancelled, kind, mustPay } }, overdue } = situation
   const isFinal = (bound: PriceBound) => isLossLimit(bound) || (mustPay === true && overdue && bound._tag === "Worth")
   const givesWay = hold._tag === "GasTooDear" && !cancelled &&
-    (kind === "claim" || kind === "flag" || (isFinal(hold.bound) && market.baseFee > fees.maxFeePerGas))
+    (["claim", "flag", "book"].includes(kind) || (isFinal(hold.bound) && market.baseFee > fees.maxFeePerGas))
   return givesWay ? cancel(situation, "gas has become too expensive for it") : wait(situation, hold)
 }
 

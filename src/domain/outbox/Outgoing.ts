@@ -14,8 +14,11 @@ export class Variant extends Schema.Class<Variant>("lignum/Variant")({
   cancels: Schema.Boolean
 }) {}
 
-/** What a transaction does: moves the tip, proves a transition once more, announces a revert, reverts, draws credits, or flags the price as too low. */
-export const OutgoingKind = Schema.Literals(["update", "redundant", "announce", "revert", "claim", "flag"])
+/**
+ * What a transaction does: moves the tip, proves a transition once more, announces a revert, reverts, draws credits,
+ * flags the price as too low, or books a run.
+ */
+export const OutgoingKind = Schema.Literals(["update", "redundant", "announce", "revert", "claim", "flag", "book"])
 export type OutgoingKind = typeof OutgoingKind.Type
 
 /**

@@ -4,17 +4,17 @@
  * L1 lets a run's leader choose the proofs, and pays whoever made them. If leaders shared out their runs evenly, a
  * rival could prove every block first, under any number of names, and give nothing back. So a leader has the first
  * call on the work of its run. The others are helpers: they prove what the leader has not begun, and are paid for it.
+ * The run's deputy has the second call. Otherwise a rival could take all the work that a slow or dead leader leaves.
  *
  * A leader can still replace its helpers' proofs. A node then shuns that leader: it proves nothing for the leader,
  * and prefers any other proof to the leader's. To the shunned node, that looks like replacing, so it answers in kind.
  * If each node forgave at a time of its own, one lost connection would start a feud without end. So all nodes forgive
  * at the same block.
  *
- * Example, with a lead of 24 minutes. A leads blocks 65 to 128, and has not begun block 70 after a minute. So B proves
- * it, and 15 more. A's update pays B for none. B leaves A's later runs alone until block 3,072, where the term ends.
+ * Example, with a lead of 24 minutes. A leads blocks 65 to 128, and has not begun block 70 after a minute. So its
+ * deputy B proves it, and 15 more. A's update pays B for none. B leaves A's later runs alone until block 3,072, where the term ends.
  */
-import { type Assignment, noAssignment } from "../contracts/Assignment.ts"
-import { leaderOf } from "../contracts/Lead.ts"
+import { emptyRota, leadersOf, type Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
 import type { Address } from "../Hash.ts"
 
@@ -33,6 +33,8 @@ export interface Offer extends LedWork {
   readonly provers: ReadonlyArray<Address>
   /** How far the node is without it. */
   readonly rival: "none" | "running" | "done"
+  /** Whether the run's leader or its deputy has begun the same work, or has done it. */
+  readonly isTaken: boolean
 }
 
 /** The number of this node's proofs for a leader, and of those that L1 paid for. */
@@ -41,8 +43,8 @@ export interface Help {
   readonly paid: number
 }
 
-/** In parts of the lead: the first call, and the longest time for which a node does without a proof that it needs. */
-const [firstCall, longestRefusal] = [1 / 24, 1 / 4]
+/** In parts of the lead: each call, and the longest time for which a node does without a proof that it needs. */
+const [oneCall, longestRefusal] = [1 / 24, 1 / 4]
 
 /** A leader is shunned for so many replaced proofs, if they are this part of all. Fewer can be ordinary duplicates. */
 const evidence = { proofs: 8, part: 1 / 4 }
@@ -57,8 +59,9 @@ const isAbused = ({ paid, proofs }: Help): boolean => proofs - paid >= Math.max(
 const roundUp = (number: number, step: number): number => Math.ceil(number / step) * step
 
 export class Leaders {
-  assignment: Assignment = noAssignment
-  readonly rules: MarketRules
+  rota: Rota = emptyRota
+  /** Their lead time stays the same. */
+  rules: MarketRules
   readonly #me: Address
   readonly #leadTime: number
   /** The help that each leader has had in the term that ends with `lastBlock`. */
@@ -71,7 +74,11 @@ export class Leaders {
   }
 
   of(number: number): Address | undefined {
-    return leaderOf(this.assignment, this.rules.updateBlocks, number)
+    return this.#lineOf(number)[0]
+  }
+
+  deputyOf(number: number): Address | undefined {
+    return this.#lineOf(number)[1]
   }
 
   /** The last block of a block's run. */
@@ -93,16 +100,28 @@ export class Leaders {
   shuns(prover: Address, number: number): boolean {
     const { help, lastBlock } = this.#term
     if (number > lastBlock || prover === this.#me) return false
-    if (this.assignment.order.includes(prover)) return isAbused(help.get(prover) ?? noHelp)
+    if (this.rota.assignment.order.includes(prover)) return isAbused(help.get(prover) ?? noHelp)
     return [...help.values()].some(isAbused)
   }
 
   /** The end of the leader's first call. */
   opensAt({ readyAt }: LedWork): number {
-    return Math.ceil(readyAt + firstCall * this.#leadTime)
+    return Math.ceil(readyAt + oneCall * this.#leadTime)
   }
 
-  /** The end of the lead. Any account may then send the update. */
+  /** The end of the deputy's call. */
+  opensToAllAt(work: LedWork): number {
+    return this.opensAt(work) + (this.deputyOf(work.number) === undefined ? 0 : Math.ceil(oneCall * this.#leadTime))
+  }
+
+  /** The time until which a prover's proof would be used even if this node's came sooner. */
+  prefersUntil(prover: Address, work: LedWork): number {
+    const [leader, deputy] = this.#lineOf(work.number)
+    if (prover === leader) return this.endsAt(work)
+    return prover === deputy && leader !== this.#me ? this.#refusesUntil(work) : -Infinity
+  }
+
+  /** The end of the lead. Others may then send the update. */
   endsAt({ seenAt }: Pick<LedWork, "seenAt">): number {
     return seenAt + this.#leadTime
   }
@@ -111,17 +130,22 @@ export class Leaders {
   beginsAt(work: LedWork): number {
     const leader = this.of(work.number) ?? this.#me
     if (leader === this.#me) return -Infinity
-    return Math.max(this.opensAt(work), this.shuns(leader, work.number) ? this.endsAt(work) : -Infinity)
+    const opensAt = this.deputyOf(work.number) === this.#me ? this.opensAt(work) : this.opensToAllAt(work)
+    return Math.max(opensAt, this.shuns(leader, work.number) ? this.endsAt(work) : -Infinity)
   }
 
   /** The time from which this node uses another prover's proof. */
   usesAt(offer: Offer): number {
-    const { number, provers, readyAt, rival } = offer
-    const leader = this.of(number)
+    const { isTaken, number, provers, rival } = offer
+    const [leader, deputy] = this.#lineOf(number)
     const isShunned = provers.some((prover) => prover !== leader && this.shuns(prover, number))
-    if (leader !== this.#me && !isShunned) return -Infinity
+    const isOutsider = deputy !== undefined && provers.some((prover) => prover !== leader && prover !== deputy)
+    const comesTooLate = isOutsider && isTaken
+    const hasCall = leader === this.#me || (isOutsider && deputy === this.#me)
+    if (!hasCall && !isShunned && !comesTooLate) return isOutsider ? this.opensToAllAt(offer) : -Infinity
     if (rival === "done") return Infinity
-    return isShunned || rival === "running" ? readyAt + longestRefusal * this.#leadTime : this.opensAt(offer)
+    if (isShunned || comesTooLate || rival === "running") return this.#refusesUntil(offer)
+    return isOutsider ? this.opensToAllAt(offer) : this.opensAt(offer)
   }
 
   /** Judges the leader of an update that begins with a block. */
@@ -140,7 +164,15 @@ export class Leaders {
     help.set(leader, { paid: before.paid + paid, proofs: before.proofs + proofs })
   }
 
+  #lineOf(number: number): ReadonlyArray<Address> {
+    return leadersOf(this.rules, this.rota, number)
+  }
+
+  #refusesUntil({ readyAt }: LedWork): number {
+    return readyAt + longestRefusal * this.#leadTime
+  }
+
   #termEnd(number: number): number {
-    return roundUp(number, roundsInTerm * this.assignment.order.length * this.rules.updateBlocks)
+    return roundUp(number, roundsInTerm * this.rota.assignment.order.length * this.rules.updateBlocks)
   }
 }

@@ -4,6 +4,7 @@
  */
 import { BlockNumber, ProverPrice, Wei } from "../Amount.ts"
 import type { Assignment } from "../contracts/Assignment.ts"
+import type { Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
 import { defaultParameters } from "../contracts/ProtocolParameters.ts"
 import type { RegisteredCheckpoint } from "../fees/Backlog.ts"
@@ -138,8 +139,11 @@ export class LedgerPlanner {
       const since = this.#registeredAt(number)
       return since === undefined ? undefined : 1_000 * (Number(since) + settings.pay.bonus.targetLag) - this.skew
     }
-    const progressOf = (range: Range) => this.#planner.progressOf(range)
-    const sharing = this.#sharing = new Sharing(settings.me, settings.sharing ?? usualSharing, lateOnL1, progressOf)
+    const progress = {
+      progressOf: (range: Range) => this.#planner.progressOf(range),
+      isClaimedBy: (range: Range, prover: Address, at: number) => this.#planner.isClaimedBy(range, prover, at)
+    }
+    const sharing = this.#sharing = new Sharing(settings.me, settings.sharing ?? usualSharing, lateOnL1, progress)
     this.#planner = new Planner<KnownProof>(
       {
         me: { prover: settings.me, capacity: this.#workers },
@@ -154,7 +158,7 @@ export class LedgerPlanner {
         isQuarantined: (work) => this.#quarantineOf(work)?.isDue === false,
         own: {
           exist: () => sharing.hasOwnBlocks,
-          has: ({ kind, to }) => (kind === "block" || sharing.leaders !== undefined) && sharing.isOwn(to),
+          has: (atom, at) => sharing.isOwn(atom, at),
           insistsOn: (atom, at) => sharing.insistsOn(atom, at),
           firstTo: (tip) => sharing.leaders?.ownFirstTo(tip) ?? tip + settings.maxLeaves
         },
@@ -188,10 +192,15 @@ export class LedgerPlanner {
     return this.#sharing.isLeftOut
   }
 
+  /** Whether runs have a lead (ST-12). */
+  get isLed(): boolean {
+    return (this.#sharing.leaders?.rules.leadTime ?? 0) > 0
+  }
+
   /** The provers that this node shuns (OC-6). */
   get shunned(): ReadonlyArray<Address> {
     const { leaders } = this.#sharing
-    return leaders?.assignment.order.filter((prover) => leaders.shuns(prover, this.#tip.number + 1)) ?? []
+    return leaders?.rota.assignment.order.filter((prover) => leaders.shuns(prover, this.#tip.number + 1)) ?? []
   }
 
   /** The hash of the ledger's block with this number, if it is beyond the tip and known. */
@@ -258,8 +267,8 @@ export class LedgerPlanner {
   }
 
   /** Sets the blocks' assignees (RW-13) and leaders (ST-12). Other assignees make other proofs the better ones. */
-  assign(assignment: Assignment, now: number, leaders = assignment): void {
-    if (this.#sharing.leaders !== undefined) this.#sharing.leaders.assignment = leaders
+  assign(assignment: Assignment, now: number, rota: Rota = { assignment, bookings: [] }): void {
+    if (this.#sharing.leaders !== undefined) this.#sharing.leaders.rota = rota
     const heldBack = this.#sharing.assign(assignment)
     if (heldBack === undefined) return
     for (const proof of [...this.#planner.takeProofs().map((piece) => piece.proof), ...heldBack]) {

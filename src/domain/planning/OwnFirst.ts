@@ -8,7 +8,7 @@ import type { Decision, PlanningSituation, Strategy } from "./Strategy.ts"
 export interface OwnBlocks {
   /** Whether any block is assigned to this node. */
   readonly exist: () => boolean
-  readonly has: (atom: Atom) => boolean
+  readonly has: (atom: Atom, at: number) => boolean
   /** Whether work that the node begins at a time goes ahead regardless of its peers' hints. */
   readonly insistsOn: (atom: Atom, at: number) => boolean
   /** The last block that comes first. Later ones must not keep the node from completing the next update. */
@@ -35,7 +35,7 @@ export function* ownFirst<P extends Piece>(
   own: OwnBlocks
 ): Generator<Decision<P>> {
   const { claims, now } = situation
-  const isOwn = (atom: Atom): boolean => own.has(atom) && (claims(atom).length === 0 || own.insistsOn(atom, now))
+  const isOwn = (atom: Atom): boolean => own.has(atom, now) && (claims(atom).length === 0 || own.insistsOn(atom, now))
   const end = own.firstTo(forest.tip)
   const merges = [...situation.atoms(end - forest.tip)].filter((atom) => atom.kind === "merge" && isOwn(atom))
   const open = [...merges, ...openBlocks(forest, isOwn)].sort((a, b) => a.to - b.to)

@@ -271,6 +271,11 @@ export class Planner<P extends Piece> {
     return this.#running.has(atomKey(range)) ? "running" : "none"
   }
 
+  /** Whether a peer's hint names some work, as far as that peer is believed. */
+  isClaimedBy(range: Range, prover: Address, now: number): boolean {
+    return this.#peers.claims(range, now).some((claim) => claim.prover === prover)
+  }
+
   /** Number of idle workers. */
   get free(): number {
     return Math.max(this.#capacity - this.#running.size - Math.min(this.#turns.size, Math.ceil(this.#capacity / 2)), 0)
@@ -387,7 +392,7 @@ export class Planner<P extends Piece> {
   /** Whether a peer works on the same and this node is the one to stop. What is half done is worth ending, and help goes on beside the peer. */
   #yields(running: RunningAtom<P>, now: number): boolean {
     const { atom, reason, since } = running
-    if (this.#settings.own?.has(atom) && this.#settings.own.insistsOn(atom, since)) return false
+    if (this.#settings.own?.has(atom, since) && this.#settings.own.insistsOn(atom, since)) return false
     if (!this.#strategy.listens || reason._tag === "Overdue" || (now - since) / this.#peers.expected(atom) > 0.5) return false
     // A peer knows only the time of this node's hint. If each compared that with its own start, both could be first.
     const me = { prover: this.#settings.me.prover, since: Math.max(this.#announcedAt.get(running) ?? since, since) }

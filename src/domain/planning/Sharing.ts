@@ -54,8 +54,11 @@ interface SharedBlock extends WaitingBlock {
 /** Returns when L1 has a block as late, if a checkpoint has reached it (RW-6). */
 type LateOnL1 = (number: number) => number | undefined
 
-/** Returns how far the planner is with some work. */
-type Progress = (range: Range) => Offer["rival"]
+/** What the planner knows of some work. */
+interface Progress {
+  readonly progressOf: (range: Range) => Offer["rival"]
+  readonly isClaimedBy: (range: Range, prover: Address, now: number) => boolean
+}
 
 export class Sharing {
   readonly assignees: Assignees
@@ -89,7 +92,7 @@ export class Sharing {
   }
 
   get hasOwnBlocks(): boolean {
-    if (this.leaders !== undefined) return this.leaders.assignment.order.includes(this.#me)
+    if (this.leaders !== undefined) return this.leaders.rota.assignment.order.includes(this.#me)
     const { among, order } = this.assignees.assignment
     return order.slice(0, among).includes(this.#me)
   }
@@ -100,18 +103,26 @@ export class Sharing {
     return among > 0 && order.length > 0 && !order.includes(this.#me)
   }
 
-  isOwn(number: number): boolean {
-    return (this.leaders ?? this.assignees).of(number) === this.#me
+  /** Whether the node takes an atom without sharing it out. A deputy does only until its call ends. */
+  isOwn(atom: Atom, now: number): boolean {
+    const { leaders } = this
+    if (leaders === undefined) return atom.kind === "block" && this.assignees.of(atom.to) === this.#me
+    if (leaders.of(atom.to) === this.#me) return true
+    return leaders.deputyOf(atom.to) === this.#me && now < leaders.opensToAllAt(this.#workOf(atom))
   }
 
   /** Whether the node does its own work even if a peer has begun it. A leader does only during its first call. */
   insistsOn(range: Range, now: number): boolean {
-    return this.leaders === undefined || now < this.leaders.opensAt(this.#workOf(range))
+    const { leaders } = this
+    const leader = leaders?.of(range.to)
+    if (leaders === undefined || leader === undefined) return true
+    if (leader === this.#me) return now < leaders.opensAt(this.#workOf(range))
+    return !this.#progress.isClaimedBy(range, leader, now)
   }
 
   /** Whether a prover still leads some work, so that its proof would be used even if another came sooner. */
   isLedBy(prover: Address, range: Range, now: number): boolean {
-    return this.leaders?.of(range.to) === prover && now < this.leaders.endsAt(this.#workOf(range))
+    return this.leaders !== undefined && now < this.leaders.prefersUntil(prover, this.#workOf(range))
   }
 
   /** Whether this node's proof of a block would earn only the age bonus. */
@@ -175,9 +186,10 @@ export class Sharing {
   /** Adopts the rules of a new state update (ST-10). Returns whether they have another lead. */
   follow(rules: MarketRules): boolean {
     const { leadTime = 0 } = rules
-    if (leadTime === (this.leaders?.rules.leadTime ?? 0)) return false
-    this.leaders = leadTime > 0 ? new Leaders(this.#me, rules) : undefined
-    return true
+    const isNew = leadTime !== (this.leaders?.rules.leadTime ?? 0)
+    if (isNew) this.leaders = leadTime > 0 ? new Leaders(this.#me, rules) : undefined
+    else if (this.leaders !== undefined) this.leaders.rules = rules
+    return isNew
   }
 
   /** Returns the proofs that were held back if blocks have other assignees now, and otherwise undefined. */
@@ -187,7 +199,7 @@ export class Sharing {
 
   /** Whether a proof may enter the forest now. If so, the caller must {@link admit} it. */
   admits(proof: Proof, now: number): boolean {
-    if (this.leaders !== undefined) return now >= this.#usedAt(proof, this.leaders)
+    if (this.leaders !== undefined) return now >= this.#usedAt(proof, this.leaders, now)
     const { from, leaves } = proof.statement
     return leaves.every(({ prover }, i) => {
       const number = from.number + 1 + i
@@ -240,7 +252,7 @@ export class Sharing {
   /** The next time at which an assignee or a leader loses its claim to a block. Infinity if there is none. */
   nextOpening(now: number): number {
     const { leaders } = this
-    const uses = leaders === undefined ? [] : Array.from(this.#heldBack.values(), (held) => this.#usedAt(held, leaders))
+    const uses = leaders === undefined ? [] : [...this.#heldBack.values()].map((held) => this.#usedAt(held, leaders, now))
     let next = uses.reduce((first, at) => at > now ? Math.min(first, at) : first, Infinity)
     for (const block of this.assignees.assignment.among === 0 ? [] : this.#blocks.values()) {
       const lateOnL1 = this.#lateOnL1(block.number) ?? Infinity
@@ -256,15 +268,18 @@ export class Sharing {
     return { _tag: "LedBy", leader, isShunned: leaders.shuns(leader, atom.to), until }
   }
 
-  #usedAt({ statement: { from, leaves } }: Proof, leaders: Leaders): number {
+  #usedAt({ statement: { from, leaves } }: Proof, leaders: Leaders, now: number): number {
     const range = { from: from.number, to: from.number + leaves.length }
     // L1 refuses an update beyond a run's end. In the forest, the proof would hide those that L1 accepts.
     if (range.to > leaders.endOf(range.from + 1)) return Infinity
     if (leaves.length === 1 && leaves[0].prover === this.#me) return -Infinity
     const unused = leaves.map(({ prover }, i) => ({ prover, used: this.#blocks.get(range.from + 1 + i)?.provers }))
       .filter(({ prover, used }) => !used?.has(prover))
-    const rival = unused.some(({ used }) => used?.size !== 0) ? "done" : this.#progress(range)
-    return leaders.usesAt({ ...this.#workOf(range), provers: unused.map(({ prover }) => prover), rival })
+    const rival = unused.some(({ used }) => used?.size !== 0) ? "done" : this.#progress.progressOf(range)
+    const hasTaken = (prover: Address | undefined): boolean =>
+      prover !== undefined && (unused.some(({ used }) => used?.has(prover)) || this.#progress.isClaimedBy(range, prover, now))
+    const isTaken = hasTaken(leaders.of(range.to)) || hasTaken(leaders.deputyOf(range.to))
+    return leaders.usesAt({ ...this.#workOf(range), provers: unused.map(({ prover }) => prover), rival, isTaken })
   }
 
   #workOf({ from, to }: Range): LedWork {
@@ -287,7 +302,7 @@ export class Sharing {
     const block = this.#blocks.get(number)
     if (block === undefined || now < block.seenAt) return undefined
     // A node never takes itself for silent.
-    const opensAt = this.isOwn(number) ? this.assignees.lateAt(block) : this.assignees.opensAt(block)
+    const opensAt = this.assignees.of(number) === this.#me ? this.assignees.lateAt(block) : this.assignees.opensAt(block)
     const until = Math.ceil(Math.min(opensAt, this.#lateOnL1(number) ?? opensAt))
     return now < until ? until : undefined
   }

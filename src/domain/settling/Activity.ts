@@ -24,7 +24,7 @@ export const Waiting = Schema.Union([
     VerifierOff: {},
     /** Only the holder of the turn may submit (ST-6). */
     AnotherProversTurn: { holder: Address },
-    /** Only the leader may settle this run until a time in milliseconds since 1970, by L1's clock (ST-12). */
+    /** This node may not settle the run before a time in milliseconds since 1970, by L1's clock (ST-12). */
     AnotherProversRun: { ...blocks, leader: Address, until: Schema.Finite },
     /** The price does not cover this node's cost, and flags count only while blocks wait (FM-7). In millionths. */
     AwaitsRaise: { ...blocks, multiplier: Schema.BigIntFromString },

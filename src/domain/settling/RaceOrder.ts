@@ -30,9 +30,20 @@ export const startsBehind = (prover: Address, tip: BlockHash, registered: Readon
   return headStartsBehind(before)
 }
 
-/** A run's leader goes first even after its lead has ended, as it does in a spike of fees (ST-12). */
-export const startsInRun = (lead: Lead | undefined, prover: Address, startsInRace: number): number =>
-  lead === undefined ? startsInRace : lead.leader === prover ? 0 : 1 + startsInRace
+/**
+ * A run's leader and then its deputy go first even after the run has opened, as it does in a spike of fees (ST-12).
+ *
+ * @param absent the provers that get no head start
+ */
+export const startsInRun = (
+  lead: Lead | undefined,
+  prover: Address,
+  startsInRace: number,
+  absent?: ReadonlySet<Address>
+): number => {
+  const ahead = [lead?.leader, lead?.deputy?.prover].filter((each) => each !== undefined && !absent?.has(each))
+  return ahead.includes(prover) ? ahead.indexOf(prover) : ahead.length + startsInRace
+}
 
 /** The head start where the proof for L1 takes no time, in milliseconds. */
 const usualHeadStart = 3_000

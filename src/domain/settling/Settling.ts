@@ -9,7 +9,7 @@ import type { Checkpoint } from "../Checkpoint.ts"
 import { type FirstSeen, firstSeen } from "../FirstSeen.ts"
 import type { Address, BlockHash } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
-import type { Lead } from "../contracts/Lead.ts"
+import { allowedFrom, type Lead } from "../contracts/Lead.ts"
 import { hasFund, rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind, startsInRun } from "./RaceOrder.ts"
@@ -130,6 +130,8 @@ export interface Submit {
   readonly plan: UpdatePlan
   readonly open: ReadonlyArray<OpenCheckpoint>
   readonly terms: SubmissionTerms
+  /** Why the update may only be assembled so far. A deputy has little time, so it makes the proof for L1 ahead. */
+  readonly waits?: Waiting
 }
 
 export type Revert =
@@ -213,11 +215,18 @@ const planFor = (facts: SettlingFacts, policy: SettlingPolicy, overdue: boolean)
   return planUpdate(tip, checkpoints, heaviest, sizes, takesAnySize, completeTo, isFirst ? 0 : realigns ? start : tip.number)
 }
 
+type OthersRun = Extract<Waiting, { readonly _tag: "AnotherProversRun" }>
+
 /** The reason to wait while only another prover may settle the next blocks. */
-const anotherProversRun = ({ lead, timestamp, tip }: RollupFacts, me: Address): Waiting | undefined => {
-  if (lead === undefined || lead.leader === me || timestamp >= lead.endsAt) return undefined
+const anotherProversRun = ({ lead, timestamp, tip }: RollupFacts, me: Address): OthersRun | undefined => {
+  if (lead?.leader === undefined || timestamp >= allowedFrom(lead, me)) return undefined
   const [first, last] = [BlockNumber.make(tip.number + 1), BlockNumber.make(lead.lastBlock)]
-  return { _tag: "AnotherProversRun", first, last, leader: lead.leader, until: 1_000 * Number(lead.endsAt) }
+  return { _tag: "AnotherProversRun", first, last, leader: lead.leader, until: 1_000 * Number(allowedFrom(lead, me)) }
+}
+
+/** Whether an update that the node begins now is finished only when L1 takes it. */
+const isTimeToAssemble = ({ until }: OthersRun, now: bigint, memory: SettlingMemory, policy: SettlingPolicy): boolean => {
+  return 1_000 * Number(now) + Math.max(memory.assembly?.took ?? 0, policy.statedAssembly ?? 0) >= until
 }
 
 /** A failed assembly counts for so many milliseconds. So a node tries its update again right before it reverts. */
@@ -250,7 +259,8 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
 
   // 2. The update. Without one, a revert may have to be announced or carried out.
   const led = anotherProversRun(rollup, me)
-  if (led !== undefined) return decided({ _tag: "Wait", because: led })
+  const isDeputy = lead?.deputy?.prover === me
+  if (led !== undefined && !isDeputy) return decided({ _tag: "Wait", because: led })
   const planned = planFor(facts, policy, atAnyPrice)
   const isStuck = Result.isFailure(planned) || failsToAssemble(before, facts)
   const mayRevert = isStuck && revert !== undefined && policy.revertsUnproven
@@ -259,14 +269,14 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   if (mayRevert && revert.isDue && now - revertible!.at > patience) return decided(revert.step, { revertible })
   if (Result.isFailure(planned)) {
     const because = planned.failure
-    if (!mayRevert) return decided({ _tag: "Wait", because })
+    if (!mayRevert) return decided({ _tag: "Wait", because: led ?? because })
     const ahead = { _tag: "RevertAhead", checkpoint: revert.step.oldest.number, because } as const
     return decided({ _tag: "Wait", because: ahead }, { revertible })
   }
   const plan = planned.success
 
   // 3. Whether this node may bring it now, and how it is paid.
-  const isDesignated = urgent || lead?.leader === me
+  const isDesignated = urgent || isDeputy || lead?.leader === me
   if (!policy.races && !isDesignated) return decided({ _tag: "Wait", because: { _tag: "RacingDisabled" } })
   const bounty = bountyAt(parameters, Option.getOrElse(turn.endsAt, () => 0n), rollup.timestamp)
   const terms = turn.inFallback ? turnTerms(parameters, holder, me, bounty) : Result.succeed(raceTerms)
@@ -282,12 +292,14 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
 
   // 5. In a race, the provers that are drawn before this one go first, unless they are absent.
   const ready: Readiness = firstSeen(before.ready, tip.hash, now)
+  if (led !== undefined && !isTimeToAssemble(led, rollup.timestamp, before, policy)) {
+    return decided({ _tag: "Wait", because: led }, { hold, ready })
+  }
   const racers = absent === undefined ? provers : new Set([...provers].filter((prover) => !absent.has(prover)))
   const starts = startsBehind(me, tip.hash, racers) + startsYielded(parameters, before.lostRaces, racers.size, now)
-  const activeLead = lead !== undefined && absent?.has(lead.leader) ? undefined : lead
-  const until = Math.ceil(ready.at + startsInRun(activeLead, me, starts) * headStartOf(before, policy, atAnyPrice))
+  const until = Math.ceil(ready.at + startsInRun(lead, me, starts, absent) * headStartOf(before, policy, atAnyPrice))
   const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const
-  const submit = { _tag: "Submit", plan, open, terms: terms.success } as const
+  const submit = { _tag: "Submit", plan, open, terms: terms.success, ...led && { waits: led } } as const
   const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready, revertible })
   return !urgent && until > Math.ceil(ready.at) ? { ...decision, goesAt: until } : decision
 }

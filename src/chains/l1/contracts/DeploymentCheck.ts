@@ -11,7 +11,7 @@ import { designations, type ProtocolParameters } from "../../../domain/contracts
 import { checkpointRegistryAbi, feeSignalAbi, groth16BatchVerifierAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
 import type { ContractBuild, ContractName } from "./ContractBuild.ts"
 import type { Deployment } from "./Deployment.ts"
-import { earlierRevisionOf, revisionLacks } from "./EarlierRevisions.ts"
+import { earlierRevisionOf, revisionLacks, rotationLacks } from "./EarlierRevisions.ts"
 import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
 import { readGovernance } from "./Governance.ts"
 import { compareMarket, shortFund } from "./MarketCheck.ts"
@@ -117,13 +117,17 @@ const textOf = (value: unknown): string =>
 /** The places of a program that are filled when the contract is created: 32 zeros after the instruction PUSH32. */
 const immutable = `7f${"00".repeat(32)}`
 
+/** The first instructions of a Solidity program. They come before any immutable value. */
+const [programStart, startLength] = [/^(60..|61....)(80)?604052/, 64]
+
 /**
- * Whether a contract's code came from this creation code. The compiler puts the contract's code at the end of the creation code. Only immutable
- * values differ.
+ * Whether a contract's code came from this creation code. The compiler puts the contract's code at the end of the creation code, or before
+ * the code of a contract that the constructor creates. Only immutable values differ.
  */
 export const isCreatedBy = (creation: Hex, code: Hex): boolean => {
-  const compiled = creation.slice(2).slice(2 - code.length)
-  if (compiled.length !== code.length - 2) return false
+  const start = creation.lastIndexOf(code.slice(2, 2 + startLength))
+  const [compiled, rest] = [creation.slice(start, start + code.length - 2), creation.slice(start + code.length - 2)]
+  if (start < 0 || code === "0x" || compiled.length !== code.length - 2 || (rest !== "" && !programStart.test(rest))) return false
   for (let i = 0; i < compiled.length; i += 2) {
     if (compiled.slice(i, i + 2) !== code.slice(i + 2, i + 4)) return false
     if (compiled.startsWith(immutable, i)) i += immutable.length - 2
@@ -312,8 +316,11 @@ export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.
     const address = await activeStateUpdate(client, { registry })
     if (await isWindDown(client, address)) return woundDown
     const revision = earlierRevisionOf("StateUpdate", (await client.getCode({ address })) ?? "0x")
-    const isComplete = revision === 4 && await readOne(client, "latest", registryGetters({ registry }).governor) === zeroAddress
-    return isComplete ? undefined : revision && revisionLacks[revision]
+    if (revision === undefined) return undefined
+    const rotates = revision >= 3 && await client.readContract({ address, abi: stateUpdateAbi, functionName: "leadTime" }) > 0
+    if (rotates) return `${revisionLacks[revision]}. ${rotationLacks}`
+    const hasNoGovernor = async () => await readOne(client, "latest", registryGetters({ registry }).governor) === zeroAddress
+    return revision === 5 || (revision === 4 && await hasNoGovernor()) ? undefined : revisionLacks[revision]
   })
 
 /** What the validators have decided about the state update and its verifiers, or undefined. */

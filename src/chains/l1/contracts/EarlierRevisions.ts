@@ -15,8 +15,14 @@ export const revisionLacks = {
   3: "the contract StateUpdate is of lignum's third revision. Nodes work with it, and it needs no upgrade. Propose the next " +
     "one with this version, whose successor keeps settled blocks open to bridges (ST-10)",
   4: "the contract StateUpdate is of lignum's fourth revision. Nodes work with it, and it needs no upgrade. With the next " +
-    "one, the governor can revert useless checkpoints early (CP-7)"
+    "one, the governor can revert useless checkpoints early (CP-7)",
+  5: "the contract StateUpdate is of lignum's fifth revision. Nodes work with it"
 } as const
+
+/** What led runs lack before the sixth revision. */
+export const rotationLacks: string = "Its led runs go round all registered provers, so each run of a dead one makes " +
+  "users wait, and rewards a prover that withholds its proofs. After an upgrade, provers book their runs (ST-12): " +
+  "see docs/start/upgrading.md"
 
 /** A released contract whose code has changed since. */
 interface Released {
@@ -146,6 +152,19 @@ const released: ReadonlyArray<Released> = [
       16908, 17020, 17108, 17244, 17406, 17612, 17933, 18104, 18613, 18691, 18963, 19141, 19458, 19692, 19953,
       20150, 20357, 20521, 20568, 20762, 20804, 20852, 20915, 20961, 21027, 21265, 21608, 22464, 22497, 22531,
       22685, 22736, 22804, 22861
+    ]
+  },
+  {
+    name: "StateUpdate",
+    revision: 5,
+    creation: { size: 29133, sha256: "0xc3ad4329745eb07680ff081346b91c70d49f88349582a81035b06fc838b8bee1" },
+    sha256: "0xe5e65c457f5f00550c004ff3d780fc9873d209d74617922b5b38a4b4208cde97",
+    immutables: [
+      452, 539, 663, 734, 805, 873, 941, 1054, 1123, 1213, 2155, 2427, 2475, 3066, 4450, 4809, 4880, 5156, 5234,
+      5301, 5421, 5507, 5982, 7859, 8182, 8596, 9125, 10223, 10282, 10339, 10887, 12532, 12683, 14424, 14756, 15182,
+      15718, 17616, 17728, 17816, 17952, 18114, 18320, 18641, 18812, 19321, 19399, 19671, 19832, 20149, 20383,
+      20644, 20841, 21048, 21212, 21259, 21453, 21495, 21543, 21606, 21652, 21718, 21956, 22299, 23155, 23188,
+      23222, 23376, 23427, 23495, 23552
     ]
   }
 ]

@@ -11,10 +11,11 @@ import { Array, identity, Record } from "effect"
 import type { Abi, ContractFunctionName, ContractFunctionParameters, ContractFunctionReturnType, PublicClient } from "viem"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
+import type { Booking } from "../../../domain/contracts/Bookings.ts"
 import { type Address, BlockHash, CheckpointId, toAddress, zeroAddress } from "../../../domain/Hash.ts"
 import type { ValidatorSet } from "../../../domain/QuorumCertificate.ts"
-import { decodeValidators } from "../EventDecoder.ts"
-import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
+import { decodeBooking, decodeValidators } from "../EventDecoder.ts"
+import { bookingsAbi, checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
 
 export interface Getter<A> {
@@ -115,10 +116,23 @@ export const stateUpdateGetters = (stateUpdate: Address) => {
     turnLength: get("turnLength"),
     proofDeadline: get("proofDeadline"),
     revision: { ...get("revision"), ifMissing: 1 },
+    /** The contract that has the booked runs, or the zero address (ST-12). */
+    bookings: { ...get("bookings", toAddress), ifMissing: zeroAddress },
     redundancyWindow: get("redundancyWindow", Number),
     /** The zero address if the system has no verifier, or the validators have switched it off. */
     verifierOf: (system: number) => get("verifierOf", toAddress, system)
   }
+}
+
+/** Some consecutive bookings, and the length of the whole line. */
+export interface LinePage {
+  readonly page: ReadonlyArray<Booking>
+  readonly length: number
+}
+
+export const lineGetter = (bookings: Address, skipped: number, most: number): Getter<LinePage> => {
+  const get = gettersOf(bookingsAbi, bookings)
+  return get("line", ([page, length]) => ({ page: page.map(decodeBooking), length: Number(length) }), BigInt(skipped), BigInt(most))
 }
 
 const asOf = (block: Block): { blockNumber?: bigint } => block === "latest" ? {} : { blockNumber: BigInt(block) }

@@ -50,7 +50,8 @@ export const rulesInOffice = async (
   if (!await isFromThirdRevision(client, address)) return rules
   const leadTime = await client.readContract({ address, abi: stateUpdateAbi, functionName: "leadTime" })
   const refunds = await refundsIn(client, address)
-  return { ...rules, ...leadTime === 0 ? {} : { leadTime }, ...refunds.length === 0 ? {} : { refunds } }
+  const rotates = leadTime > 0 && !await hasView(client, address, "bookings")
+  return { ...rules, ...leadTime === 0 ? {} : { leadTime }, ...rotates && { rotates }, ...refunds.length === 0 ? {} : { refunds } }
 }
 
 const signalIdleIn = async (client: PublicClient, feeSignal: Address): Promise<number> =>

@@ -3,7 +3,7 @@
  */
 import { Record, Result } from "effect"
 import type { PublicClient } from "viem"
-import { hasFund } from "../../../domain/contracts/MarketRules.ts"
+import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import { designations, ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
@@ -27,6 +27,6 @@ export const readParameters = async (
     return [name, { ...get(name, decode), ifMissing: configured[name] }]
   })
   const found = await readAt(client, "latest", getters)
-  const market = hasFund(configured) && { market: await rulesInOffice(client, contracts) }
+  const market = rulesOf(configured).updateBlocks > 0 && { market: await rulesInOffice(client, contracts) }
   return Result.getOrElse(Result.try(() => new ProtocolParameters({ ...configured, ...found, ...market })), () => configured)
 }

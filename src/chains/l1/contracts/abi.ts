@@ -228,8 +228,13 @@ export const stateUpdateAbi = parseAbi([
   "error ST10_OnlyRegistry(address caller)",
   "error ST11_CannotResume(bytes32 id, uint64 tipNumber)",
   "error ST11_NoVerifier()",
+  "error ST12_AlreadyBooked(uint256 lastBlock)",
   "error ST12_BeyondRun(uint256 lastBlock)",
+  "error ST12_NoLedRuns()",
+  "error ST12_NotRegistered(address prover)",
+  "error ST12_NotTheProver(address prover)",
   "error ST12_NotYourRun(address leader, uint256 endsAt)",
+  "error ST12_OnlyStateUpdate()",
   "error ST12_RulesConflict()",
   "error ST1_AlreadyProven(uint64 toNumber, uint64 tipNumber)",
   "error ST1_FromIsNotABoundary(bytes32 from)",
@@ -253,6 +258,7 @@ export const stateUpdateAbi = parseAbi([
   "event ResumePlanned(bytes32 indexed checkpointId, uint64 toNumber)",
   "event Resumed(bytes32 indexed checkpointId, bytes32 toHash, uint64 toNumber)",
   "event RevertAnnounced(uint64 indexed tipNumber, uint64 dueAt)",
+  "event RunBooked(address indexed leader, address deputy, uint64 lastBlock)",
   "event SenderNamed(address indexed prover, address indexed sender)",
   "event StateUpdated(bytes32 fromHash, bytes32 indexed toHash, uint64 fromNumber, uint64 toNumber, uint8 system, address indexed submitter, bytes32 indexed checkpointId, uint256 baseFee)",
   "event UpdatedInTurn(uint64 indexed toNumber, uint64 turn, address indexed holder, address indexed submitter, uint80 bounty)",
@@ -261,6 +267,8 @@ export const stateUpdateAbi = parseAbi([
   "function announceRevert()",
   "function bonusCap() view returns (uint80)",
   "function bonusRamp() view returns (uint64)",
+  "function book(address prover)",
+  "function bookings() view returns (address)",
   "function boundary(bytes32 blockHash) view returns (bool proven, uint64 number, uint184 claim)",
   "function claimed() view returns (uint128 proverFees, uint128 proverGas)",
   "function crossSystemRedundancy() view returns (bool)",
@@ -293,6 +301,13 @@ export const stateUpdateAbi = parseAbi([
   "function turnLength() view returns (uint64)",
   "function vault() view returns (address)",
   "function verifierOf(uint8 system) view returns (address)"
+])
+
+/** The views of the contract that a state update with led runs creates (ST-12). */
+export const bookingsAbi = parseAbi([
+  "struct Booking { address leader; address deputy; uint64 lastBlock; }",
+  "function deputyTime() view returns (uint32)",
+  "function line(uint256 skipped, uint256 most) view returns (Booking[] page, uint256 length)"
 ])
 
 export const feeSignalAbi = parseAbi([

@@ -10,7 +10,7 @@ import { decodeValidators } from "../EventDecoder.ts"
 import type { L1 } from "../L1.ts"
 import { unansweredIn } from "../Providers.ts"
 import { SecondProviderMissing } from "../providers/Provider.ts"
-import type { Facts, FactsQuestion } from "../view/Findings.ts"
+import { comparedBookings, type Facts, type FactsQuestion } from "../view/Findings.ts"
 import { ask, type Clients, type Contracts } from "./Clients.ts"
 
 export interface FactsOptions extends Contracts, Pick<Clients, "client" | "crossChecked"> {
@@ -22,17 +22,20 @@ export interface FactsOptions extends Contracts, Pick<Clients, "client" | "cross
 interface Office {
   readonly address: Address
   readonly predecessors: number
+  /** The contract with its bookings, once it has named one. */
+  readonly bookings?: Address
 }
 
-const gettersOf = (options: FactsOptions, stateUpdate: Address, { head, provers = 0 }: FactsQuestion) => {
+const gettersOf = (options: FactsOptions, { address, bookings }: Office, { head, provers = 0 }: FactsQuestion) => {
   const registry = Getters.registryGetters(options)
-  const update = Getters.stateUpdateGetters(stateUpdate)
+  const update = Getters.stateUpdateGetters(address)
   const vault = Getters.vaultGetters(options)
   const { count, proverAt } = Getters.proverGetters(options)
   const signal = Getters.gettersOf(feeSignalAbi, options.feeSignal)
   return {
     ...Struct.pick(registry, ["headId", "generation", "floor", "epoch", "stateUpdate", "successor"]),
-    ...Struct.pick(update, ["tip", "revertDueAt"]),
+    ...Struct.pick(update, ["tip", "revertDueAt", "bookings"]),
+    lines: bookings === undefined ? [] : [Getters.lineGetter(bookings, 0, comparedBookings)],
     ...Struct.pick(vault, ["unallocated", "redundancyReserve", "protocolReserve", "fund"]),
     record: registry.record(head ?? CheckpointId.make(toHex32(0n))),
     verifiers: Object.values(options.proofSystems).map(({ id }) => update.verifierOf(id)),
@@ -72,6 +75,7 @@ class FactsReader {
       switchedOn: ids.filter((_, i) => stored.verifiers[i] !== zeroAddress),
       signal: { epoch: stored.signalEpoch, multiplier, decay },
       vault: { credit, unallocated, redundancyReserve, protocolReserve, settlementFund: fund },
+      line: stored.lines[0] ?? { page: [], length: 0 },
       ether: question.withEther ? await client.getBalance({ address: options.vault, blockNumber: block }) : undefined,
       validatorKeys: keys && decodeValidators({ epoch: stored.epoch, keys }).publicKeys,
       provers: question.provers === undefined ? undefined : stored.provers
@@ -79,7 +83,15 @@ class FactsReader {
   }
 
   async #readInOffice(client: PublicClient, block: bigint, question: FactsQuestion) {
-    const readWith = ({ address }: Office) => Getters.readAt(client, block, gettersOf(this.#options, address, question))
+    const readWith = async (office: Office) => {
+      const stored = await Getters.readAt(client, block, gettersOf(this.#options, office, question))
+      if (office.bookings !== undefined || stored.bookings === zeroAddress) return stored
+      const withBookings = { ...office, bookings: stored.bookings }
+      const complete = await Getters.readAt(client, block, gettersOf(this.#options, withBookings, question))
+      // Only now, so that a provider's false address is not kept.
+      this.#office = withBookings
+      return complete
+    }
     const known = this.#office
     // After a reorganisation, the last state update may not even exist.
     const stored = await readWith(known).catch((error: unknown) => {

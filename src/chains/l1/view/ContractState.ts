@@ -5,6 +5,7 @@
 import type { BlockNumber } from "../../../domain/Amount.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
 import type { VaultBalances } from "../../../domain/contracts/Audit.ts"
+import type { Booking } from "../../../domain/contracts/Bookings.ts"
 import type { CheckpointRecord } from "../../../domain/contracts/Registry.ts"
 import type { FeeSignal } from "../../../domain/fees/FeeSignal.ts"
 import type { Address, CheckpointId } from "../../../domain/Hash.ts"
@@ -37,6 +38,8 @@ export interface ContractState {
   readonly provers: ReadonlyArray<Address>
   /** Their number at the last update. Assigned blocks and led runs go round so many (RW-13, ST-12). */
   readonly assignees: number
+  /** The booked runs beyond the tip (ST-12). */
+  readonly bookings: ReadonlyArray<Booking>
   readonly signal: Pick<FeeSignal, "epoch" | "raised" | "multiplier">
   readonly vault: VaultBalances
   /** The prover fees of all blocks up to the tip (RW-8). */

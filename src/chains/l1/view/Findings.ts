@@ -9,13 +9,18 @@
  */
 import type { BlockNumber } from "../../../domain/Amount.ts"
 import { compareBalances, compareEther, type Difference, explainDifference, type VaultBalances } from "../../../domain/contracts/Audit.ts"
+import type { Booking } from "../../../domain/contracts/Bookings.ts"
 import { decayedMultiplier } from "../../../domain/fees/FeeSignal.ts"
 import { signalOne } from "../../../domain/Block.ts"
 import type { Checkpoint } from "../../../domain/Checkpoint.ts"
+import type { LinePage } from "../contracts/Getters.ts"
 import type { RollupState } from "../RollupState.ts"
 import type { ContractState } from "./ContractState.ts"
 
 type Compared = "tip" | "headId" | "generation" | "floor" | "revertDueAt" | "predecessors" | "successor" | "debts"
+
+/** A false booking further back is found when it has moved up. */
+export const comparedBookings = 8
 
 /** What one request reads from the contracts. The optional values cost more, so they come only on demand. */
 export interface Facts extends Pick<ContractState, Compared> {
@@ -28,6 +33,8 @@ export interface Facts extends Pick<ContractState, Compared> {
   /** The provers' signal in the block's epoch (FM-3). */
   readonly signal: { readonly epoch: bigint; readonly multiplier: bigint; readonly decay: number }
   readonly vault: Omit<VaultBalances, "balance">
+  /** The first bookings (ST-12). */
+  readonly line: LinePage
   /** The ether that the vault holds. */
   readonly ether?: bigint | undefined
   readonly validatorKeys?: ReadonlyArray<string> | undefined
@@ -95,6 +102,15 @@ const successorText = (successor: RollupState["successor"]): string => {
   return successor === null ? "none" : `${successor.contract} from ${successor.dueAt} on`
 }
 
+const lineText = (bookings: ReadonlyArray<Booking>, length: number): string => {
+  const first = bookings.slice(0, comparedBookings).map(({ deputy, lastBlock, leader }) => `${leader} and ${deputy} to ${lastBlock}`)
+  return length === 0 ? "empty" : `${length} long (${first.join(", ")})`
+}
+
+/** Without a verifier, bookings have no effect. A wind-down even names those of its predecessor. */
+const lineRows = ({ bookings = [] }: RollupState, { line, switchedOn }: Facts): ReadonlyArray<Row> =>
+  switchedOn.length === 0 ? [] : [["the line of bookings", lineText(line.page, line.length), lineText(bookings, bookings.length)]]
+
 const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
   const { behind, beyond, counts, provers, tip } = state
   const validators = state.validators.at(-1)
@@ -112,7 +128,8 @@ const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
     ["the number of upgrades", facts.predecessors, state.predecessors],
     ["the vault's debt in wei", facts.debts, state.books.debts],
     ["the number of provers", facts.proverCount, provers.length],
-    ["the provers' multiplier", facts.signal.multiplier, multiplierBy(state, facts.signal)]
+    ["the provers' multiplier", facts.signal.multiplier, multiplierBy(state, facts.signal)],
+    ...lineRows(state, facts)
   ]
 }
 

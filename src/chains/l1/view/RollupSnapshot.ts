@@ -169,6 +169,7 @@ export const readSnapshot = Effect.fnUntraced(function*(
     reverts: openReverts(block, contracts, chain),
     provers: contracts.provers,
     assignees: contracts.assignees,
+    ...contracts.bookings.length > 0 ? { bookings: contracts.bookings } : {},
     raise: raiseOf(contracts.signal),
     ...isPetitionedIn(events) ? { isPetitioned: true } : {},
     books: booksOf(contracts.vault, contracts.debts, before.books),

@@ -37,7 +37,9 @@ const MarkJson = Schema.fromJsonString(Schema.toCodecJson(Schema.Struct({
   anchor: Schema.NullOr(Schema.Struct({ number: Schema.Int, hash: Schema.String })),
   state: RollupState,
   /** Absent in the states of versions that did not compare them with the contracts. */
-  isConfirmed: Schema.optionalKey(Schema.Boolean)
+  isConfirmed: Schema.optionalKey(Schema.Boolean),
+  /** Absent in the states of versions that skipped the events of bookings. */
+  hasBookings: Schema.optionalKey(Schema.Boolean)
 })))
 
 type Base = Mark<RollupState>
@@ -64,7 +66,7 @@ export class ViewBase {
     this.#l1 = l1
     this.#ledger = ledger
     this.#newest = stored
-    this.#isUnchecked = stored !== undefined && stored.isConfirmed !== true
+    this.#isUnchecked = stored !== undefined && !(stored.isConfirmed && stored.hasBookings)
     this.#store = store
   }
 
@@ -143,7 +145,7 @@ export const makeViewBase: Effect.Effect<ViewBase, never, L1> = Effect.gen(funct
     Option.filter(({ state }) => state.validators.length > 0)
   )
   const encode = Schema.encodeEffect(MarkJson)
-  const textOf = (base: Base) => Effect.orDie(encode({ ...base, isConfirmed: true }))
+  const textOf = (base: Base) => Effect.orDie(encode({ ...base, isConfirmed: true, hasBookings: true }))
   const store = (base: Base) => Effect.flatMap(textOf(base), (text) => memory.remember(name, text))
   return new ViewBase(l1, ledger, Option.getOrUndefined(stored), store)
 })

@@ -98,7 +98,11 @@ export class Chain {
     const { assignment, at, state: { parameters, tip: { number: tip, updatedAt } } } = this
     const since = this.checkpointOf(tip + 1)?.registeredAt
     if (since === undefined || !rulesOf(parameters).leadTime) return undefined
-    return leadAt(parameters, { tip, updatedAt, since, assignment, inFallback: turnAt(this.state, at).inFallback }, at)
+    return leadAt(
+      parameters,
+      { tip, updatedAt, since, assignment, bookings: this.state.office.bookings ?? [], inFallback: turnAt(this.state, at).inFallback },
+      at
+    )
   }
 
   /** What a transaction of so much gas costs in this block. */

@@ -42,7 +42,7 @@ export class LedNode implements Proofs {
     this.#world = world
     this.#gossip = this.#player.isAlone && !this.#player.takesProofs ? new Map() : gossip
     this.#leaders = new Leaders(prover.address, rulesOf(rollup.parameters))
-    this.#leaders.assignment = world.chain.assignment
+    this.#leaders.rota = { assignment: world.chain.assignment, bookings: [] }
     const isDeceived = groups.some((group) => group !== prover.group && group.player.claimsFalsely)
     this.#heldUp = isDeceived ? believedProofs * usualTime : 0
   }
@@ -155,7 +155,7 @@ export class LedNode implements Proofs {
     if (own !== undefined && own.doneAt <= second) return own
     if (this.#replaces(number) || (this.#player.takes === "late" && !this.#leads(number))) return undefined
     const rival = own === undefined ? "none" : "running"
-    const usesAt = (name: Address): number => this.#leaders.usesAt({ ...this.#workOf(number), provers: [name], rival })
+    const usesAt = (name: Address): number => this.#leaders.usesAt({ ...this.#workOf(number), provers: [name], rival, isTaken: false })
     const found = this.#gossip.get(number)
       ?.find(({ name, proof }) => proof.doneAt <= second && usesAt(name) <= 1_000 * second)
     if (found === undefined || !this.#player.renames || !market.system.merges) return found?.proof

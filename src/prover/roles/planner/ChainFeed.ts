@@ -103,14 +103,17 @@ export class ChainFeed {
     if (planner.hashAt(tip.number) === tip.hash) planner.hearPayments(payments, now)
     if (tip.hash !== planner.tip.hash) yield* this.#moveTip(view)
     yield* this.#followRules(view)
-    planner.assign(assignment, now, view.leaders)
+    planner.assign(assignment, now, { assignment: view.leaders ?? assignment, bookings: view.bookings ?? [] })
     yield* pace.soon
   })
 
-  /** A successor can switch led runs on or off (ST-10). If L1 does not answer, the next view asks again. */
+  /**
+   * A successor can switch led runs on or off (ST-10), and only L1 shows whether they are booked. If it does not
+   * answer, the next view asks again.
+   */
   readonly #followRules = Effect.fnUntraced(function*(this: ChainFeed, view: L1View) {
     const { deployedRules } = this.#sources.l1
-    if (!view.predecessors || deployedRules === undefined) return
+    if (!(view.predecessors || this.#planning.planner.isLed) || deployedRules === undefined) return
     const rules = yield* Effect.orElseSucceed(deployedRules, () => undefined)
     if (rules !== undefined && this.#planning.planner.follow(rules)) yield* this.startAt(view)
   })

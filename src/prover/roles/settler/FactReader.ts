@@ -3,7 +3,7 @@
  */
 import { Clock, Effect, Option } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
-import { ifLed } from "../../../chains/l1/RollupState.ts"
+import { rotaOf } from "../../../chains/l1/RollupState.ts"
 import type { Rollup } from "../../../chains/l1/RollupView.ts"
 import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
 import { type Lead, leadAt } from "../../../domain/contracts/Lead.ts"
@@ -43,7 +43,7 @@ const stillHolds = ({ askedAt, causes, turn }: KnownTurn, rollup: Rollup): boole
 
 const leadIn = (seen: Rollup, { inFallback }: Turn, parameters: ProtocolParameters): Lead | undefined => {
   const { beyond: [oldest], block: { timestamp }, tip, updatedAt } = seen
-  const facts = { tip: tip.number, updatedAt, assignment: ifLed(seen), inFallback }
+  const facts = { ...rotaOf(seen), tip: tip.number, updatedAt, inFallback }
   return oldest && leadAt(parameters, { ...facts, since: oldest.registeredAt }, timestamp)
 }
 

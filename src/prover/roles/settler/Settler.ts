@@ -1,6 +1,6 @@
 /**
  * The settler: builds state updates and submits them to L1 in races and turns (ST-1 to ST-7), uses this node's
- * redundancy turns (RW-4), and announces and carries out reverts of checkpoints that were not proven in time (CP-4).
+ * redundancy turns (RW-4), books runs (ST-12), and announces and carries out reverts of checkpoints that were not proven in time (CP-4).
  *
  * `domain/settling/Settling.ts` decides, and `SettlerLoop.ts` acts. This file starts the role's loops and shows their
  * state. The outbox's loop is one of them, so that on several hosts it runs under the settler's lease (ND-3).
@@ -32,6 +32,7 @@ import { Store } from "../../store/Store.ts"
 import { FeeController } from "../fees/FeeController.ts"
 import { Outbox, type OutboxOptions } from "../outbox/Outbox.ts"
 import { TreePlanner } from "../planner/TreePlanner.ts"
+import { bookRuns } from "./Booker.ts"
 import { FactReader } from "./FactReader.ts"
 import { watchOffice } from "./OfficeWatch.ts"
 import { ProgressWatch } from "./ProgressWatch.ts"
@@ -199,6 +200,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
       yield* fibers.fork((yield* Outbox).run(tick))
       yield* fibers.fork(settle(policy, progress, show))
       yield* fibers.fork(watchOffice)
+      yield* fibers.fork(bookRuns(policy.parameters, tick))
       const turns = new RedundancyTurns(policy.parameters, (redundancy) => show({ redundancy }))
       // L1 takes a redundant proof only from its holder.
       if ((options.redundancy ?? true) && l1.sender === l1.account) yield* fibers.fork(turns.run(tick))

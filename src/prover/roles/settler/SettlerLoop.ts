@@ -160,6 +160,10 @@ export class SettlerLoop {
     // Other roles offer once in a tick. With a backlog, updates would otherwise never let a claim or a flag pass.
     const isOthersTurn = facts.now - this.#updateEndedAt < 2 * tick
     if (state._tag === "Offered" || (state._tag === "Assembled" && isOthersTurn)) return tick
+    if (state._tag === "Assembled" && step._tag === "Submit" && step.waits !== undefined) {
+      this.#activity = step.waits
+      return sleep
+    }
     if (state._tag === "Assembled") yield* this.#deliver(state, decision)
     else if (step._tag === "Submit") yield* this.#begin(step, decision)
     else if (step._tag !== "Wait") yield* this.#revert(step, seen)

@@ -7,8 +7,10 @@ import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
 import { Checkpoint } from "../../../domain/Checkpoint.ts"
 import { Assignment } from "../../../domain/contracts/Assignment.ts"
+import { Booking } from "../../../domain/contracts/Bookings.ts"
 import { Address, TransactionHash } from "../../../domain/Hash.ts"
 import type { CertifiedBlock } from "../../../domain/planning/CheckedChain.ts"
+import { Miss } from "../../../domain/settling/Booking.ts"
 import { ifAssigned, ifLed, type SeenUpdate } from "../../../chains/l1/RollupState.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
@@ -94,8 +96,11 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   payments: Schema.optionalKey(Schema.Array(LeafPayments)),
   /** The assignees of the blocks beyond the tip, if the rollup assigns blocks (RW-13). */
   assignment: Schema.optionalKey(Assignment),
-  /** The leaders of their runs, if the rollup's runs are led (ST-12). */
+  /** The provers that can lead their runs (ST-12). */
   leaders: Schema.optionalKey(Assignment),
+  /** The booked runs beyond the tip, and the provers that have missed their last one. */
+  bookings: Schema.optionalKey(Schema.Array(Booking)),
+  misses: Schema.optionalKey(Schema.Array(Miss)),
   /** How many state updates there were before the one in office (ST-10). */
   predecessors: Schema.optionalKey(Schema.Int)
 }) {}
@@ -170,6 +175,8 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
               settlementFund: books.settlementFund ?? 0n,
               assignment: ifAssigned(rest),
               leaders: ifLed(rest),
+              bookings: rest.bookings ?? [],
+              misses: rest.misses ?? [],
               predecessors: rest.predecessors
             }))
       })

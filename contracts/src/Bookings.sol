@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+pragma solidity 0.8.37;
+
+import {FixedPointMathLib as Math} from "solady/utils/FixedPointMathLib.sol";
+import {SafeCastLib} from "solady/utils/SafeCastLib.sol";
+import {MarketRules, Parameters} from "./Parameters.sol";
+import {IBookings} from "./interfaces/IBookings.sol";
+import {IProverRegistry} from "./interfaces/IProverRegistry.sol";
+import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
+
+/// @title Who may settle a run (ST-12)
+/// @notice In an open race, a prover that keeps its proofs to itself can take the pay for every block. So provers book
+/// runs of `updateBlocks` blocks, one each. For `leadTime` only a run's leader may settle it, then also its deputy, and
+/// then any account. A leader that ends its run books the next free one, so a dead prover drops out after one run.
+/// @dev The state update creates this contract, and only it may call the functions that write.
+///
+/// What a prover could try, and why it does not pay:
+/// - Book the run that a rival is about to settle. The run after the tip cannot be booked, and a booking never moves.
+///   So no booking makes a pending update revert.
+/// - Name the leader as `submitter` of its own proofs. The rule checks the transaction's sender instead.
+/// - Wait for a backlog, and settle everything at once. No update may cross the end of a run, and the next leader gets
+///   at least an eighth of `leadTime`.
+/// - Prolong its lead with small updates. The eighth counts only at the start of a run.
+/// - Make a rival miss its run. The rival books again at once, and gets the place that it would have had.
+/// - Book, and take the bond out. A prover that has left is neither leader nor deputy.
+/// - Stall the rollup with absent leaders. The rule ends in a turn, and for a checkpoint as old as `idleFallback`.
+contract Bookings is IBookings {
+    /// @dev One word. The deputy is the leader of the run `deputyRun`. Run 0 is never booked, so it stands for none.
+    struct Entry {
+        address leader;
+        uint64 deputyRun;
+        bool isEarned;
+    }
+
+    uint256 private constant LEAD_DIVISOR = 8;
+
+    /// @inheritdoc IBookings
+    uint32 public immutable deputyTime;
+    IStateUpdate private immutable _state;
+    IProverRegistry private immutable _provers;
+    uint256 private immutable _leadTime;
+    uint256 private immutable _runBlocks;
+    uint256 private immutable _idleFallback;
+
+    mapping(uint256 run => Entry) private _entries;
+    /// @dev The run after each prover's last booking, and after the last booking of all.
+    mapping(address prover => uint256) private _bookedTo;
+    uint256 private _firstFree;
+
+    modifier onlyStateUpdate() {
+        if (msg.sender != address(_state)) revert IStateUpdate.ST12_OnlyStateUpdate();
+        _;
+    }
+
+    /// @notice Fixes the rule's times.
+    /// @param provers The provers that may book.
+    /// @param leadTime Seconds in which only the leader may settle.
+    /// @param parameters The protocol's parameters.
+    /// @param rules The vault's rules.
+    constructor(IProverRegistry provers, uint32 leadTime, Parameters memory parameters, MarketRules memory rules) {
+        if (rules.updateBlocks == 0 || rules.assignedBlocks) revert IStateUpdate.ST12_RulesConflict();
+        (_state, _provers) = (IStateUpdate(msg.sender), provers);
+        (_leadTime, _runBlocks, _idleFallback) = (leadTime, rules.updateBlocks, parameters.idleFallback);
+        uint256 room = Math.min(_roomBefore(rules.signalIdle, leadTime), _roomBefore(parameters.targetLag, leadTime));
+        deputyTime = SafeCastLib.toUint32(Math.min(leadTime / LEAD_DIVISOR, room));
+    }
+
+    /// @notice Gives the first free run to a registered prover that holds no unsettled one.
+    /// @param sender The account that asks.
+    /// @param prover The prover.
+    /// @param tip Number of the proven tip.
+    /// @return The booking.
+    function book(address sender, address prover, uint256 tip) external onlyStateUpdate returns (Booking memory) {
+        uint256 current = tip / _runBlocks;
+        // Only the prover may book, or a rival could keep a dead one in line.
+        if (!_sendsFor(sender, prover)) revert IStateUpdate.ST12_NotTheProver(prover);
+        if (!_provers.isRegistered(prover)) revert IStateUpdate.ST12_NotRegistered(prover);
+        if (_bookedTo[prover] > current) revert IStateUpdate.ST12_AlreadyBooked(_bookedTo[prover] * _runBlocks);
+        return _book(prover, current, false);
+    }
+
+    /// @notice Refuses an update unless its sender's time has come.
+    /// @param sender The account that sends the update.
+    /// @param tip Number of the proven tip.
+    /// @param toNumber Number of the update's last block.
+    /// @param since When the block after the tip got its checkpoint.
+    /// @param updatedAt Time of the last update.
+    /// @return earned The leader's next booking, if the leader ends its run. Otherwise empty.
+    function admit(address sender, uint256 tip, uint256 toNumber, uint256 since, uint256 updatedAt)
+        external
+        onlyStateUpdate
+        returns (Booking memory earned)
+    {
+        (bool inFallback,,,) = _state.turn();
+        if (inFallback || block.timestamp >= since + _idleFallback) return earned;
+        uint256 run = tip / _runBlocks;
+        uint256 lastBlock = (run + 1) * _runBlocks;
+        if (toNumber > lastBlock && _provers.count() != 0) revert IStateUpdate.ST12_BeyondRun(lastBlock);
+        address leader = _registeredLeaderOf(run);
+        uint256 leadEnd = since + _leadTime;
+        if (tip % _runBlocks == 0) leadEnd = Math.max(leadEnd, updatedAt + _leadTime / LEAD_DIVISOR);
+        bool leads = (sender == leader && leader != address(0)) || _requireTime(sender, leader, run, leadEnd);
+        if (leads && toNumber == lastBlock) return _book(leader, run, true);
+    }
+
+    /// @inheritdoc IBookings
+    function line(uint256 skipped, uint256 most) external view returns (Booking[] memory page, uint256 length) {
+        (, uint64 tip) = _state.tip();
+        uint256 first = _firstInLine(tip / _runBlocks);
+        length = Math.zeroFloorSub(_firstFree, first);
+        page = new Booking[](Math.min(Math.zeroFloorSub(length, skipped), most));
+        for (uint256 i; i < page.length; ++i) {
+            page[i] = _bookingOf(first + skipped + i);
+        }
+    }
+
+    /// @dev The provers that are ahead in the line take turns as deputy.
+    function _book(address prover, uint256 current, bool isEarned) private returns (Booking memory) {
+        uint256 first = isEarned ? current + 1 : _firstInLine(current);
+        uint256 run = Math.max(_firstFree, current + 1);
+        uint256 deputyRun = run == first ? 0 : _standIn(first + run % (run - first), prover);
+        _entries[run] = Entry({leader: prover, deputyRun: SafeCastLib.toUint64(deputyRun), isEarned: isEarned});
+        _bookedTo[prover] = _firstFree = run + 1;
+        return _bookingOf(run);
+    }
+
+    /// @dev A prover that has not earned its booking passes the role on to its own deputy. Otherwise provers that book
+    /// and never work would be each other's deputies.
+    function _standIn(uint256 drawn, address prover) private view returns (uint256) {
+        Entry memory entry = _entries[drawn];
+        if (entry.isEarned || entry.deputyRun == 0 || _entries[entry.deputyRun].leader == prover) return drawn;
+        return entry.deputyRun;
+    }
+
+    /// @dev Returns whether the sender acts for the leader. Named senders are looked up only until the run opens, so
+    /// that no predecessor of the state update can hold an update up after that.
+    function _requireTime(address sender, address leader, uint256 run, uint256 leadEnd) private view returns (bool) {
+        (address first, address second) = (leader, _registeredLeaderOf(_entries[run].deputyRun));
+        if (first == address(0)) (first, second) = (second, address(0));
+        uint256 opensAt = second == address(0) ? leadEnd : leadEnd + deputyTime;
+        if (first == address(0) || block.timestamp >= opensAt) return false;
+        if (_sendsFor(sender, first)) return first == leader;
+        if (block.timestamp < leadEnd || !_sendsFor(sender, second)) {
+            revert IStateUpdate.ST12_NotYourRun(first, opensAt);
+        }
+        return false;
+    }
+
+    /// @dev Only the run after the tip can be free while later ones are booked.
+    function _firstInLine(uint256 current) private view returns (uint256) {
+        return _entries[current].leader == address(0) ? current + 1 : current;
+    }
+
+    function _bookingOf(uint256 run) private view returns (Booking memory) {
+        Entry storage entry = _entries[run];
+        uint64 lastBlock = SafeCastLib.toUint64((run + 1) * _runBlocks);
+        return Booking({leader: entry.leader, deputy: _entries[entry.deputyRun].leader, lastBlock: lastBlock});
+    }
+
+    function _registeredLeaderOf(uint256 run) private view returns (address leader) {
+        leader = _entries[run].leader;
+        if (!_provers.isRegistered(leader)) return address(0);
+    }
+
+    function _sendsFor(address sender, address prover) private view returns (bool) {
+        return sender == prover || sender == _state.senderOf(prover);
+    }
+
+    /// @dev Flags count from `signalIdle` on, and bonuses from `targetLag` on. Leader and deputy must not get there by
+    /// waiting, so the deputy leaves a quarter of the room to the others. A limit within the lead cannot be kept anyway.
+    function _roomBefore(uint256 limit, uint256 leadTime) private pure returns (uint256) {
+        return limit > leadTime ? (limit - leadTime) * 3 / 4 : leadTime;
+    }
+}

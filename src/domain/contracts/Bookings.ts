@@ -1,0 +1,68 @@
+/**
+ * The line of booked runs (ST-12): the pure `Bookings`, which explains the rule.
+ *
+ * Example, with runs of 8 blocks and the tip at block 3. A books blocks 9 to 16, because the present run cannot be
+ * booked. B books 17 to 24, and A is its deputy. When A settles block 16, it gets 25 to 32, with B as its deputy.
+ */
+import { Schema } from "effect"
+import { Address } from "../Hash.ts"
+
+export const Booking = Schema.Struct({
+  leader: Address,
+  /** The prover that may settle the run second. `null` if no prover was ahead in the line. */
+  deputy: Schema.NullOr(Address),
+  lastBlock: Schema.Int
+}).annotate({ identifier: "Booking" })
+export type Booking = typeof Booking.Type
+
+/** A booking as the contract stores it. A leader earns one by settling its run. */
+export interface StoredBooking extends Booking {
+  readonly isEarned: boolean
+}
+
+/** The last block of a block's run. */
+export const endOfRun = (block: number, size: number): number => Math.ceil(block / size) * size
+
+/** The bookings of the runs that are not settled yet. */
+export const beyondTip = <B extends Booking>(line: ReadonlyArray<B>, tip: number): ReadonlyArray<B> => {
+  return line.filter(({ lastBlock }) => lastBlock > tip)
+}
+
+export const bookingBy = <B extends Booking>(line: ReadonlyArray<B>, prover: Address): B | undefined => {
+  return line.find(({ leader }) => leader === prover)
+}
+
+/** The place in the line from which a run's deputy is drawn. */
+const drawnPlace = (lastBlock: number, size: number, ahead: number): number => (lastBlock / size - 1) % ahead
+
+/**
+ * The booking that a prover gets next.
+ *
+ * @param ahead the line, without the run that the prover is just settling
+ * @param present the last block of the run after the tip
+ */
+export const nextBooking = (
+  ahead: ReadonlyArray<StoredBooking>,
+  { isEarned, leader }: Pick<StoredBooking, "isEarned" | "leader">,
+  present: number,
+  size: number
+): StoredBooking => {
+  const lastBlock = (ahead.at(-1)?.lastBlock ?? present) + size
+  const drawn = ahead[drawnPlace(lastBlock, size, ahead.length)]
+  const passesOn = drawn !== undefined && !drawn.isEarned && drawn.deputy !== null && drawn.deputy !== leader
+  return { leader, deputy: passesOn ? drawn.deputy : drawn?.leader ?? null, lastBlock, isEarned }
+}
+
+/**
+ * The booking of a block's run. Beyond the line, it is the one that the run gets if every leader settles and no other
+ * prover books. Nodes need that in a backlog, because they prove blocks long before L1 names their leader.
+ */
+export const expectedBooking = (line: ReadonlyArray<Booking>, size: number, block: number): Booking | undefined => {
+  const lastBlock = endOfRun(block, size)
+  const place = (lastBlock - (line[0]?.lastBlock ?? Infinity)) / size
+  if (place < line.length) return line[place]
+  const leaderAt = (index: number): Address => line[index % line.length]!.leader
+  const ahead = line.length - 1
+  const deputy = ahead === 0 ? null : leaderAt(place - ahead + drawnPlace(lastBlock, size, ahead))
+  return { leader: leaderAt(place), deputy, lastBlock }
+}

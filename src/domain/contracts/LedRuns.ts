@@ -1,0 +1,98 @@
+/**
+ * The calls that concern led runs (ST-12): the pure `LedRuns`.
+ */
+import { Result } from "effect"
+import { max } from "effect/BigInt"
+import { BlockNumber } from "../Amount.ts"
+import type { Checkpoint } from "../Checkpoint.ts"
+import { type Address, zeroAddress } from "../Hash.ts"
+import { beyondTip, type Booking, bookingBy, endOfRun, nextBooking, type StoredBooking } from "./Bookings.ts"
+import type { Outcome } from "./Emission.ts"
+import { allowedFrom, leadAt, type Rota } from "./Lead.ts"
+import { rulesOf } from "./MarketRules.ts"
+import { isRegistered } from "./Provers.ts"
+import { type Refusal, refuse } from "./Refusal.ts"
+import type { Office } from "./Succession.ts"
+import { turnAt } from "./Turns.ts"
+import type { Chain } from "./Update.ts"
+
+/** The bookings as L1 shows them. */
+export const lineIn = ({ bookings = [] }: Office): ReadonlyArray<Booking> => {
+  return bookings.map(({ deputy, lastBlock, leader }) => ({ leader, deputy, lastBlock }))
+}
+
+export const rotaIn = ({ office, provers, tip }: Chain): Rota => ({
+  assignment: { order: provers.order.map(({ prover }) => prover), among: tip.proversThen },
+  bookings: office.bookings ?? []
+})
+
+const sendsFor = ({ senders }: Office, sender: Address, prover: Address | undefined): boolean => {
+  return prover !== undefined && (sender === prover || sender === senders?.get(prover))
+}
+
+const withBooking = (office: Office, booking: StoredBooking): Outcome<Office> => {
+  const { deputy, lastBlock, leader } = booking
+  return {
+    state: { ...office, bookings: [...office.bookings ?? [], booking] },
+    effects: [{ _tag: "RunBooked", leader, deputy: deputy ?? zeroAddress, lastBlock: BlockNumber.make(lastBlock) }]
+  }
+}
+
+/** Lets another account book and settle runs for a prover. */
+export const nameSender = (chain: Chain, prover: Address, sender: Address): Outcome<Chain> => ({
+  state: { ...chain, office: { ...chain.office, senders: new Map(chain.office.senders).set(prover, sender) } },
+  effects: [{ _tag: "SenderNamed", prover, sender }]
+})
+
+/** Gives the first free run to a registered prover that holds no unsettled one. */
+export const book = (chain: Chain, prover: Address, sender: Address): Result.Result<Outcome<Chain>, Refusal> => {
+  const { office, parameters, provers, systems, tip } = chain
+  const { leadTime, rotates, updateBlocks: size } = rulesOf(parameters)
+  const line = office.bookings ?? []
+  if (systems.size === 0) return refuse("ST11_NoVerifier")
+  if (!leadTime || rotates) return refuse("ST12_NoLedRuns")
+  if (!sendsFor(office, sender, prover)) return refuse("ST12_NotTheProver", prover)
+  if (!isRegistered(provers, prover)) return refuse("ST12_NotRegistered", prover)
+  const held = bookingBy(line, prover)
+  if (held !== undefined) return refuse("ST12_AlreadyBooked", BigInt(held.lastBlock))
+  const booking = nextBooking(line, { leader: prover, isEarned: false }, endOfRun(tip.number + 1, size), size)
+  const { effects, state } = withBooking(office, booking)
+  return Result.succeed({ state: { ...chain, office: state }, effects })
+}
+
+/** An update that has passed ST-2. */
+export interface Attempt {
+  readonly sender: Address
+  readonly checkpoints: ReadonlyArray<Checkpoint>
+  readonly toNumber: number
+}
+
+/** The update must end within the tip's run, and its sender's time must have come. Returns the office after it. */
+export const requireLead = (
+  chain: Chain,
+  { checkpoints, sender, toNumber }: Attempt,
+  now: bigint
+): Result.Result<Outcome<Office>, Refusal> => {
+  const { office, parameters, registry, tip } = chain
+  const { leadTime, updateBlocks } = rulesOf(parameters)
+  if (!leadTime) return Result.succeed({ state: office, effects: [] })
+  const oldest = checkpoints.find(({ number }) => number > tip.number)!
+  const since = max(registry.records.get(oldest.id)!.registeredAt, office.since)
+  const { inFallback } = turnAt(chain, now)
+  const lead = leadAt(parameters, { ...rotaIn(chain), tip: tip.number, updatedAt: tip.updatedAt, since, inFallback }, now)
+  const line = office.bookings ?? []
+  const ahead = beyondTip(line, toNumber)
+  const passed = { state: ahead.length === line.length ? office : { ...office, bookings: ahead }, effects: [] }
+  if (lead === undefined) return Result.succeed(passed)
+
+  const { deputy, endsAt, lastBlock, leader } = lead
+  if (toNumber > lastBlock) return refuse("ST12_BeyondRun", BigInt(lastBlock))
+  if (leader === undefined) return Result.succeed(passed)
+  const hasTurn = (prover: Address): boolean => sendsFor(office, sender, prover) && now >= allowedFrom(lead, prover)
+  // Once the run is open, L1 no longer looks named senders up.
+  const leads = now < endsAt ? hasTurn(leader) : sender === leader
+  const isAllowed = leads || now >= endsAt || (deputy !== undefined && hasTurn(deputy.prover))
+  if (!isAllowed) return refuse("ST12_NotYourRun", leader, endsAt)
+  if (!leads || toNumber < lastBlock || line[0]?.leader !== leader) return Result.succeed(passed)
+  return Result.succeed(withBooking(passed.state, nextBooking(ahead, { leader, isEarned: true }, lastBlock, updateBlocks)))
+}

@@ -1,0 +1,69 @@
+/**
+ * Decides when a node books a run (ST-12, OC-7). Times are L1's, in seconds.
+ *
+ * A leader that settles its run gets the next booking with it. So a node has to book only at first, and after a miss.
+ * Each miss costs the node a booking's gas, and users the wait for the deputy. One can be bad luck, but after two in a
+ * row the node rests, and twice as long after each further one. The count is L1's, so a restart does not end the rest.
+ *
+ * Example, with a lead of 24 minutes. A node's GPU fails, and it misses a run. It books again at once, misses again,
+ * and then rests for 96 minutes. When it has settled a run, its misses are forgotten.
+ */
+import { Schema } from "effect"
+import { type Booking, bookingBy } from "../contracts/Bookings.ts"
+import type { Rota } from "../contracts/Lead.ts"
+import type { MarketRules } from "../contracts/MarketRules.ts"
+import { Address } from "../Hash.ts"
+
+/** A prover whose last run was settled by another account. */
+export const Miss = Schema.Struct({
+  prover: Address,
+  /** How many runs it has missed in a row. */
+  runs: Schema.Int,
+  /** The last block of the newest of them, and when that was settled. */
+  lastBlock: Schema.Int,
+  at: Schema.BigIntFromString
+}).annotate({ identifier: "MissedRuns" })
+export type Miss = typeof Miss.Type
+
+export interface SettlingUpdate {
+  readonly submitter: Address
+  readonly toNumber: number
+  readonly at: bigint
+}
+
+/**
+ * The misses after an update.
+ *
+ * @param line the bookings before it
+ */
+export const missesAfter = (
+  misses: ReadonlyArray<Miss>,
+  line: ReadonlyArray<Booking>,
+  { at, submitter, toNumber }: SettlingUpdate
+): ReadonlyArray<Miss> =>
+  line.filter(({ lastBlock }) => lastBlock <= toNumber).reduce((before, { lastBlock, leader }) => {
+    const others = before.filter(({ prover }) => prover !== leader)
+    const runs = 1 + (before.find(({ prover }) => prover === leader)?.runs ?? 0)
+    return leader === submitter ? others : [...others, { prover: leader, runs, lastBlock, at }]
+  }, misses)
+
+/** The first and the longest rest, in lead times. */
+const rest = { first: 4, longest: 16 }
+
+/** The time until which a prover's node does not book. */
+export const restsUntil = ({ at, runs }: Miss, leadTime: number): bigint => {
+  return runs < 2 ? at : at + BigInt(leadTime * Math.min(rest.first * 2 ** (runs - 2), rest.longest))
+}
+
+export interface BookingFacts extends Rota {
+  readonly me: Address
+  readonly now: bigint
+  readonly misses: ReadonlyArray<Miss>
+}
+
+export const wantsBooking = ({ leadTime, rotates }: MarketRules, facts: BookingFacts): boolean => {
+  const { assignment, bookings, me, misses, now } = facts
+  if (!leadTime || rotates || !assignment.order.includes(me) || bookingBy(bookings, me) !== undefined) return false
+  const miss = misses.find(({ prover }) => prover === me)
+  return miss === undefined || now >= restsUntil(miss, leadTime)
+}

@@ -1,0 +1,55 @@
+/**
+ * Books a run whenever `domain/settling/Booking.ts` says so (ST-12). The outbox sends the booking within the operator's
+ * budget, and again after a reorganisation. Its key names the present run, so a restart books nothing twice.
+ */
+import { Duration, Effect, Option, Stream } from "effect"
+import { L1, systemIdOf } from "../../../chains/l1/L1.ts"
+import { rotaOf } from "../../../chains/l1/RollupState.ts"
+import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
+import { endOfRun } from "../../../domain/contracts/Bookings.ts"
+import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { wantsBooking } from "../../../domain/settling/Booking.ts"
+import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { makeOrObstacle } from "../outbox/OrObstacle.ts"
+import { Outbox } from "../outbox/Outbox.ts"
+import { IsPaused } from "./OfficeWatch.ts"
+
+/** After a refusal, or while gas is too expensive, the node tries once in so many ticks. Providers count each try. */
+const ticksAfterRefusal = 30
+
+/** The key of the booking that is due, if one is. A node whose proofs L1 does not take would only miss its run. */
+const dueBooking = Effect.fnUntraced(function*(configured: ProtocolParameters, seen: Rollup) {
+  const { block, misses = [], predecessors, switchedOff, tip } = seen
+  const l1 = yield* L1
+  const rules = rulesOf(yield* parametersInOffice(l1, seen, configured))
+  const canProve = !(yield* IsPaused) && !switchedOff.includes(systemIdOf(l1, (yield* ProofSystem).id))
+  const facts = { ...rotaOf(seen), me: l1.account, now: block.timestamp, misses }
+  if (!canProve || !wantsBooking(rules, facts)) return undefined
+  return `${l1.registry}/${predecessors}/${endOfRun(tip.number + 1, rules.updateBlocks)}`
+})
+
+export const bookRuns = Effect.fnUntraced(function*(
+  configured: ProtocolParameters,
+  tick: Duration.Input
+): Effect.fn.Return<never, never, Alarms | L1 | Outbox | ProofSystem | RollupView> {
+  const { account } = yield* L1
+  const outbox = yield* Outbox
+  const { changes } = yield* RollupView
+  const orObstacle = makeOrObstacle("book a run")
+  const terms = { subject: "the booking of a run", block: null, worth: null, expiresAt: null, expected: [] }
+  const nextKey = changes.pipe(
+    Stream.mapEffect((seen) => Effect.tap(dueBooking(configured, seen), (key) => key ? Effect.void : orObstacle(Effect.void))),
+    Stream.filter((key) => key !== undefined),
+    Stream.runHead,
+    Effect.flatMap(Option.match({ onNone: () => Effect.never, onSome: Effect.succeed }))
+  )
+  while (true) {
+    const key = yield* nextKey
+    const obstacle = yield* orObstacle(outbox.offer({ ...terms, key, call: { kind: "book", prover: account } }))
+    const passesSoon = !obstacle || (obstacle._tag === "Held" && obstacle.hold._tag === "AnotherFirst")
+    yield* Effect.sleep(Duration.toMillis(tick) * (passesSoon ? 1 : ticksAfterRefusal))
+  }
+})
