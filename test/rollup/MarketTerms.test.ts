@@ -3,12 +3,14 @@ import { Duration } from "effect"
 import { readFileSync } from "node:fs"
 import { beforeEach, describe, expect, it } from "vitest"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
+import { bookingGas } from "../../src/domain/fees/ReceiptGas.ts"
 import { provePossession, validatorKeyPairFrom } from "../../src/domain/QuorumCertificate.ts"
 import { readTerms } from "../../src/laboratory/market/Study.ts"
 import { editionOf } from "../../src/rollup/config/Defaults.ts"
 import { sharingWarnings } from "../../src/rollup/deploy/MarketSummary.ts"
 import { marketWarnings } from "../../src/rollup/deploy/MarketWarnings.ts"
 import { applyMarket, refuseChangedMarket } from "../../src/rollup/config/MarketChecks.ts"
+import { withExpectedRules } from "../../src/rollup/config/MarketTerms.ts"
 import { changedGas, keptRules } from "../../src/rollup/deploy/RollupRefunds.ts"
 import { readRollupFile } from "../../src/rollup/config/readRollupFile.ts"
 import { advanceOf, rollupConfigOf } from "../../src/rollup/config/RollupTerms.ts"
@@ -111,6 +113,17 @@ describe("what follows from the highest base fee", () => {
     expect([...marketWarnings(await termsOf({ checkpointInterval: 64, market: { ...market, ...section } }), gwei)].join()).toMatch(warning)
   })
 
+  it.each([{}, { gas: { update: 480_000, block: 8_000 } }])("RW-11: with %j, only led runs refund a booking", async (gas) => {
+    const rulesWith = async (section) => {
+      return withExpectedRules(await stated({ market: { ...market, ...gas, ...section } }), ultrahonk).parameters.market
+    }
+    const race = await rulesWith({})
+    const led = await rulesWith({ ledRuns: true })
+    expect(led.refunds[0].updateGas - race.refunds[0].updateGas).toBe(Number(bookingGas))
+    expect([led.refundUpdateGas, led.refundBlockGas]).toEqual([race.refundUpdateGas, race.refundBlockGas])
+    expect(await rulesWith({ ledRuns: false, leadTime: "20 minutes" })).toEqual(race)
+  })
+
   it("warns of many checkpoints within one update", async () => {
     expect([...marketWarnings(await termsOf({ market }), 1n)].join()).toMatch(/raise `checkpointInterval` to 64$/)
   })
@@ -184,6 +197,19 @@ describe("a section that cannot be used", () => {
       }
       expect(changeTo(block)).toBeUndefined()
       expect(changeTo(block + 1)).toBe(`market.gas.block is ${block + 1}, and was ${block} at the deployment`)
+    }
+  })
+
+  it("but not the stated gas of led runs, whether they are booked or still rotate", async () => {
+    const gas = { update: 480_000, block: 8_000 }
+    const file = await stated({ market: { ...market, gas, ledRuns: true } })
+    const booked = withExpectedRules(file, own)
+    const race = withExpectedRules(await stated({ market: { ...market, gas } }), own).parameters.market
+    const rotating = { ...booked.parameters.market, rotates: true, refunds: race.refunds }
+    for (const rules of [booked.parameters.market, rotating]) {
+      expect(changedGas({ file: booked, systems: [own] }, rules)).toBeUndefined()
+      const raised = { ...booked, market: { gas: { ...gas, update: 525_000 } } }
+      expect(changedGas({ file: raised, systems: [own] }, rules)).toMatch(/is 525000, and was 480000/)
     }
   })
 })

@@ -4,6 +4,7 @@
  * These figures serve where no L1 can be asked, as in the simulator. Those of `CallGas.ts` can never follow the
  * contracts, because deployed vaults were derived from them. `test/laboratory/market/ReceiptGas.heavy.test.ts` checks the figures here.
  */
+import type { Duration } from "effect"
 import type { SystemLimits } from "../BuiltInSystems.ts"
 import type { Checkpoint } from "../Checkpoint.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
@@ -73,9 +74,24 @@ export const leastUpdateGas = (merges: boolean): Pick<CallGas, "block" | "update
 }
 
 /** The fields of the section `market` that an update's gas depends on. */
-export interface GasTerms extends Pick<MarketRules, "assignedBlocks"> {
+export interface GasTerms extends Pick<MarketRules, "assignedBlocks" | "rotates"> {
+  /** The section has `ledRuns`, and the rules that follow from it have only `leadTime`. */
+  readonly ledRuns?: boolean | undefined
+  readonly leadTime?: Duration.Duration | number | undefined
   readonly gas?: { readonly update: number; readonly block: number } | undefined
   readonly verifierGas?: { readonly update: number; readonly block?: number } | undefined
+}
+
+/** What the leader's next booking adds to an update (ST-12). A refund by `market.gas` on L1 is compared with it. */
+export const bookingGas = 45_000n
+
+export const bookingGasIn = ({ leadTime, ledRuns, rotates }: Partial<GasTerms> = {}): bigint => {
+  return (ledRuns ?? leadTime) && !rotates ? bookingGas : 0n
+}
+
+/** Turns the gas of an open race into that of the market's rule. */
+export const withBookingGas = <Gas extends UpdateGas>(gas: Gas, market: GasTerms | undefined): Gas => {
+  return { ...gas, update: gas.update + bookingGasIn(market) }
 }
 
 /** Adds the gas that a verifier takes for the proof itself. Groth16's figures include it. */
@@ -97,7 +113,7 @@ const gasWithoutRules = ({ id, merges }: SystemLimits, market: GasTerms | undefi
 
 /** The gas with a proof system. Without `verifierGas`, a rollup's own system counts like Groth16. */
 export const expectedGas = (system: SystemLimits, market: GasTerms | undefined): ReceiptGas => {
-  const gas = withProofGas(gasWithoutRules(system, market), system, market)
+  const gas = withBookingGas(withProofGas(gasWithoutRules(system, market), system, market), market)
   return {
     ...gas,
     update: gas.update + (market === undefined ? 0n : 21_000n),
@@ -106,12 +122,16 @@ export const expectedGas = (system: SystemLimits, market: GasTerms | undefined):
   }
 }
 
-/** The gas that a team has measured on whole updates, so that it includes their checkpoints and ancestry. */
-export const statedGas = (stated: { readonly update: number; readonly block: number }): ReceiptGas => {
+/** The gas that a team has measured on whole updates of an open race, with their checkpoints and ancestry. */
+export const statedGas = (stated: NonNullable<GasTerms["gas"]>, market?: GasTerms): ReceiptGas => {
   const [update, block] = [BigInt(stated.update), BigInt(stated.block)]
   const lost = { ...groth16.lost, ancestryProof: 0n }
   const included = { checkpoint: 0n, ancestry: 0n, ancestryProof: 0n, headersPerProof: 1 }
-  return { ...included, update, block, redundant: update, lost }
+  return withBookingGas({ ...included, update, block, redundant: update, lost }, market)
+}
+
+export const statedOrExpectedGas = (system: SystemLimits, market: GasTerms | undefined): ReceiptGas => {
+  return market?.gas === undefined ? expectedGas(system, market) : statedGas(market.gas, market)
 }
 
 const sumOf = (gas: GasByPart, { blocks, checkpoints, headers }: UpdateShape, headersPerProof: number): bigint => {

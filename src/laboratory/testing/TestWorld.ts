@@ -8,7 +8,7 @@ import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { Header } from "../../domain/Block.ts"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import { hasFund } from "../../domain/contracts/MarketRules.ts"
-import { expectedGas, statedGas } from "../../domain/fees/ReceiptGas.ts"
+import { statedOrExpectedGas } from "../../domain/fees/ReceiptGas.ts"
 import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, documentOf, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
@@ -104,7 +104,7 @@ export const makeWorld = Effect.fnUntraced(function*(seed: string, { mergeTime, 
   const terms = withExpectedRules(draft.terms, system)
   const config = rollupConfigOf(terms, testSystem)
   const { blockTime, checkpointInterval, parameters, price } = config
-  const gas = terms.market?.gas === undefined ? expectedGas(system, terms.market) : statedGas(terms.market.gas)
+  const gas = statedOrExpectedGas(system, terms.market)
   const simulation = layer({
     seed,
     parameters,

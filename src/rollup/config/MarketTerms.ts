@@ -11,7 +11,7 @@ import { AmountWithUnit } from "../../domain/Ether.ts"
 import { type CallGas, callGasOf } from "../../domain/fees/CallGas.ts"
 import type { SizingTerms, UpdateSize } from "../../domain/fees/MarketSizing.ts"
 import { leadTimeFor, rulesFor, sizeWithin, updateSizeFor, withLead } from "../../domain/fees/MarketSizing.ts"
-import { expectedGas, statedGas, worstShape } from "../../domain/fees/ReceiptGas.ts"
+import { statedOrExpectedGas, worstShape } from "../../domain/fees/ReceiptGas.ts"
 import { ancestryIn, blockGasIn, refundFor } from "../../domain/fees/RefundSizing.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
@@ -37,7 +37,7 @@ export const MarketSection = Schema.Struct({
     )
   ),
   gas: field(
-    "The gas of an update. Default: `lignum deploy` measures it on L1",
+    "The gas of an update in an open race. Led runs add a booking's. Default: `lignum deploy` measures it on L1",
     Schema.optionalKey(Schema.Struct({
       update: field("Gas without the blocks", Gas),
       block: field("Gas of each block", Gas)
@@ -197,7 +197,7 @@ export const withChangedRules = <File extends MarketFields>(file: File, change: 
 export const withExpectedRules = <File extends MarketFields>(stated: File, system: SystemLimits): File => {
   const file = withMarketRules(stated, system)
   const { checkpointInterval, market, settling } = file
-  const gas = market?.gas === undefined ? expectedGas(system, market) : statedGas(market.gas)
+  const gas = statedOrExpectedGas(system, market)
   const pace = { ...system, checkpointInterval, updateBlocks: settling.blocksPerUpdate }
   return withChangedRules(file, { refunds: [refundFor(gas, pace)] })
 }

@@ -3,7 +3,7 @@
  */
 import { Duration, Effect } from "effect"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
-import { expectedGas, statedGas } from "../../domain/fees/ReceiptGas.ts"
+import { statedOrExpectedGas } from "../../domain/fees/ReceiptGas.ts"
 import { assumedSpeed, type ProofSpeed, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { spanText } from "../../domain/SpanText.ts"
@@ -67,7 +67,7 @@ export const workloadOf = (
   traffic,
   system,
   speed: { ...assumedSpeed, ...speed },
-  gas: market?.gas === undefined ? expectedGas(system, market) : statedGas(market.gas),
+  gas: statedOrExpectedGas(system, market),
   longestLead: market?.ledRuns ? 1_000 * parameters.targetLag : undefined,
   pricesDemand: price.demand
 })

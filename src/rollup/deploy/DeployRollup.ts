@@ -36,7 +36,7 @@ import { type Deployable, readDeployable } from "./Deployable.ts"
 import { sourcesOf, writeExplorerFiles } from "./ExplorerFiles.ts"
 import { showPreview } from "./Preview.ts"
 import { fillReserve, fillSettlementFund } from "../../chains/l1/account/Registration.ts"
-import { l1Reader, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import { type L1Client, l1Reader, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { rereading } from "../../chains/l1/account/TxManager.ts"
 import { withAccountLock } from "../../chains/l1/account/AccountLock.ts"
 import { reviewSource } from "./SourceReview.ts"
@@ -103,17 +103,20 @@ export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment):
   })
 }
 
+const readRules = ({ vault }: Deployment, stateUpdate: Address): Effect.Effect<MarketRules, DeploymentFailed, L1Client> =>
+  Effect.flatMap(l1Reader, (client) => attempt("reading the market's rules", () => rulesInOffice(client, { vault, stateUpdate })))
+
 /**
  * Checks that the vault has the rules that follow from the section `market`, or that neither exists.
  * Returns the rollup with the rules that only L1 knows.
  */
-export const checkMarket = Effect.fnUntraced(function*(stated: Deployable, { vault }: Deployment, office: Address) {
+export const checkMarket = Effect.fnUntraced(function*(stated: Deployable, deployment: Deployment, office: Address) {
   const { file, path } = stated
   const client = yield* l1Reader
   const step = "reading the market's rules"
   // The general check explains contracts that are missing.
-  if ((yield* attempt(step, () => client.getCode({ address: vault }))) === undefined) return stated
-  const rules = yield* attempt(step, () => rulesInOffice(client, { vault, stateUpdate: office }))
+  if ((yield* attempt(step, () => client.getCode({ address: deployment.vault }))) === undefined) return stated
+  const rules = yield* readRules(deployment, office)
   yield* refuseChangedMarket(path, file.market, hasFund({ market: rules }) ? rules : undefined)
   const rollup = withRules(stated, keptRules(stated, rules))
   const { blocksPerUpdate } = file.settling
@@ -167,7 +170,7 @@ export const checkDeployed = Effect.fnUntraced(function*(
   const { deployment, expected } = configuredDeployment(rollup, present)
   const found = yield* findProblem(client, deployment, { ...expected, ...instead, office })
   if (found !== undefined) return yield* new DeploymentDiffers({ path, reason: found.reason, decision: decisionFor(found.name, found.reason) })
-  const reason = changedGas(rollup, rulesOf(rollup.file.parameters))
+  const reason = rollup.file.market?.gas && changedGas(rollup, yield* readRules(deployed, office))
   if (reason !== undefined) return yield* new DeploymentDiffers({ path, reason, decision: "upgrade" })
   return { rollup, deployment: present }
 })

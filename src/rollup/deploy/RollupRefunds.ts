@@ -6,7 +6,7 @@
  */
 import { Effect, Struct } from "effect"
 import { type MarketRules, refundFigures } from "../../domain/contracts/MarketRules.ts"
-import { statedGas } from "../../domain/fees/ReceiptGas.ts"
+import { bookingGasIn, statedGas } from "../../domain/fees/ReceiptGas.ts"
 import { blockGasIn, refundFor } from "../../domain/fees/RefundSizing.ts"
 import type { ConfiguredRollup } from "./ConfiguredRollup.ts"
 import type { Deployable } from "./Deployable.ts"
@@ -38,18 +38,20 @@ export const keptRules = ({ file, systems }: ConfiguredRollup, deployed: MarketR
 })
 
 /** The first verifier's refund, if the file states its gas. */
-export const statedRefund = (rollup: ConfiguredRollup, { updateBlocks }: MarketRules): Pick<MarketRules, "refunds"> => {
+export const statedRefund = (rollup: ConfiguredRollup, deployed: MarketRules): Pick<MarketRules, "refunds"> => {
   const { file: { checkpointInterval, market }, systems: [system] } = rollup
   if (market?.gas === undefined) return {}
-  return { refunds: [refundFor(statedGas(market.gas), { ...system, checkpointInterval, updateBlocks })] }
+  const pace = { ...system, checkpointInterval, updateBlocks: deployed.updateBlocks }
+  return { refunds: [refundFor(statedGas(market.gas, deployed), pace)] }
 }
 
-/** Says how the gas that a file states differs from the deployed refund. */
+/** Says how the gas that a file states differs from the refund in the rules that L1 shows. */
 export const changedGas = (rollup: ConfiguredRollup, deployed: MarketRules): string | undefined => {
   const gas = rollup.file.market?.gas
   if (gas === undefined) return undefined
   const { blockGas, updateGas } = refundFigures(deployed)
-  if (gas.update !== updateGas) return `market.gas.update is ${gas.update}, and was ${updateGas} at the deployment`
+  const stated = updateGas - Number(bookingGasIn(deployed))
+  if (gas.update !== stated) return `market.gas.update is ${gas.update}, and was ${stated} at the deployment`
   if (statedRefund(rollup, deployed).refunds?.[0]?.blockGas === blockGas) return undefined
   return `market.gas.block is ${gas.block}, and was ${blockGasIn(deployed)} at the deployment`
 }

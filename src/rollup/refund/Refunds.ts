@@ -7,7 +7,7 @@ import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { hasFund, type RefundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { expectedGas, gasOfUpdate, type GasTerms, statedGas, type UpdateGas } from "../../domain/fees/ReceiptGas.ts"
-import { withProofGas } from "../../domain/fees/ReceiptGas.ts"
+import { withBookingGas, withProofGas } from "../../domain/fees/ReceiptGas.ts"
 import { refundFor } from "../../domain/fees/RefundSizing.ts"
 import { gasCap } from "../../domain/outbox/TransactionSize.ts"
 import { measureGas } from "./GasTrial.ts"
@@ -44,7 +44,8 @@ export const gasOnL1 = Effect.fnUntraced(function*(
   options: RefundOptions,
   system: SystemLimits
 ): Effect.fn.Return<UpdateGas, DeploymentFailed> {
-  const gas = withProofGas(yield* measureGas(options, system, options.checkpointInterval), system, options)
+  const inRace = yield* measureGas(options, system, options.checkpointInterval)
+  const gas = withBookingGas(withProofGas(inRace, system, options), rulesOf(options.parameters))
   const reason = `its result differs from Ethereum's gas by more than a factor of ${mostDeviation}`
   yield* expect("measuring an update's gas", isPlausible(gas, tableOf(options, system)), reason)
   return gas
@@ -62,7 +63,7 @@ const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean
   const pace = { ...system, checkpointInterval, updateBlocks: rulesOf(parameters).updateBlocks }
   const isKnown = isMeasured(system.id) || verifierGas !== undefined
   if (stated !== undefined && (isFirst || !isKnown)) {
-    const figures = refundFor(statedGas(stated), pace)
+    const figures = refundFor(statedGas(stated, rulesOf(parameters)), pace)
     const warning = statedGasWarning({ ...rulesOf(parameters), gas: stated, verifierGas }, pace)
     return Effect.succeed({ figures, origin: "as market.gas states", ...warning && { warning } })
   }

@@ -14,7 +14,7 @@ export const statedGasWarning = (market: GasTerms, system: SystemLimits & Refund
   if (market.gas === undefined) return undefined
   const isKnown = isMeasured(system.id) || market.verifierGas !== undefined
   const known = expectedGas(system, { ...market, verifierGas: market.verifierGas ?? { update: 0 } })
-  const { blockGas, updateGas } = refundFor(statedGas(market.gas), system)
+  const { blockGas, updateGas } = refundFor(statedGas(market.gas, market), system)
   const refunded = BigInt(updateGas + blockGas * system.updateBlocks)
   const needed = gasOfUpdate(known, { blocks: system.updateBlocks, headers: 0, checkpoints: 1 })
   const isShort = refunded < needed

@@ -36,9 +36,9 @@ const [sender] = trialProvers
 const genesis = { number: BlockNumber.make(0), hash: hashOf(0), stateRoot: StateRoot.make(hashOf(0)) }
 const [proverFees, proverGas] = [10n ** 14n + 1n, 22_500_001n]
 
-/** Keeps the rules that take gas. No block is late, no money runs out, and all blocks are in the sender's run. */
+/** Keeps the rules that take gas. No block is late, no money runs out, and no run ends, so the trial is an open race. */
 const trialParameters = (parameters: ProtocolParameters): ProtocolParameters => {
-  const rules = rulesOf(parameters)
+  const rules = { ...rulesOf(parameters), leadTime: 0 }
   const refunds = [{ updateGas: 1_000, blockGas: 1_000, ancestryGas: 1_000, stepGas: 1_000, stepHeaders: 1 }]
   const market = { ...rules, refunds, updateBlocks: 1_000, minPot: rules.minPot === 0n ? 0n : proverFees / 4n }
   return new ProtocolParameters({ ...defaultParameters, shares: parameters.shares, submissionGas: 0, market })
