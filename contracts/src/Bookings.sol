@@ -91,16 +91,17 @@ contract Bookings is IBookings {
         onlyStateUpdate
         returns (Booking memory earned)
     {
-        (bool inFallback,,,) = _state.turn();
-        if (inFallback || block.timestamp >= since + _idleFallback) return earned;
-        uint256 run = tip / _runBlocks;
-        uint256 lastBlock = (run + 1) * _runBlocks;
-        if (toNumber > lastBlock && _provers.count() != 0) revert IStateUpdate.ST12_BeyondRun(lastBlock);
-        address leader = _registeredLeaderOf(run);
-        uint256 leadEnd = since + _leadTime;
-        if (tip % _runBlocks == 0) leadEnd = Math.max(leadEnd, updatedAt + _leadTime / LEAD_DIVISOR);
-        bool leads = (sender == leader && leader != address(0)) || _requireTime(sender, leader, run, leadEnd);
-        if (leads && toNumber == lastBlock) return _book(leader, run, true);
+        // Times and block numbers have at most 64 bits.
+        unchecked {
+            if (block.timestamp >= since + _idleFallback) return earned;
+            uint256 run = tip / _runBlocks;
+            uint256 lastBlock = (run + 1) * _runBlocks;
+            if (toNumber > lastBlock && _provers.count() != 0) revert IStateUpdate.ST12_BeyondRun(lastBlock);
+            address leader = _registeredLeaderOf(run);
+            bool leads = sender == leader && leader != address(0);
+            if (!leads) leads = _requireTime(sender, leader, run, _leadEnd(tip, since, updatedAt));
+            if (leads && toNumber == lastBlock) return _book(leader, run, true);
+        }
     }
 
     /// @inheritdoc IBookings
@@ -110,24 +111,28 @@ contract Bookings is IBookings {
         length = Math.zeroFloorSub(_firstFree, first);
         page = new Booking[](Math.min(Math.zeroFloorSub(length, skipped), most));
         for (uint256 i; i < page.length; ++i) {
-            page[i] = _bookingOf(first + skipped + i);
+            uint256 run = first + skipped + i;
+            page[i] = _bookingOf(run, _entries[run].leader, _entries[run].deputyRun);
         }
     }
 
     /// @dev The provers that are ahead in the line take turns as deputy.
     function _book(address prover, uint256 current, bool isEarned) private returns (Booking memory) {
-        uint256 first = isEarned ? current + 1 : _firstInLine(current);
-        uint256 run = Math.max(_firstFree, current + 1);
-        uint256 deputyRun = run == first ? 0 : _standIn(first + run % (run - first), prover);
-        _entries[run] = Entry({leader: prover, deputyRun: SafeCastLib.toUint64(deputyRun), isEarned: isEarned});
-        _bookedTo[prover] = _firstFree = run + 1;
-        return _bookingOf(run);
+        // Runs have at most 64 bits, and the line begins at or before the first free one.
+        unchecked {
+            uint256 first = isEarned ? current + 1 : _firstInLine(current);
+            uint256 run = Math.max(_firstFree, current + 1);
+            uint256 deputyRun = run == first ? 0 : _standIn(first + run % (run - first), prover);
+            _entries[run] = Entry({leader: prover, deputyRun: SafeCastLib.toUint64(deputyRun), isEarned: isEarned});
+            _bookedTo[prover] = _firstFree = run + 1;
+            return _bookingOf(run, prover, deputyRun);
+        }
     }
 
     /// @dev A prover that has not earned its booking passes the role on to its own deputy. Otherwise provers that book
     /// and never work would be each other's deputies.
     function _standIn(uint256 drawn, address prover) private view returns (uint256) {
-        Entry memory entry = _entries[drawn];
+        Entry storage entry = _entries[drawn];
         if (entry.isEarned || entry.deputyRun == 0 || _entries[entry.deputyRun].leader == prover) return drawn;
         return entry.deputyRun;
     }
@@ -151,10 +156,17 @@ contract Bookings is IBookings {
         return _entries[current].leader == address(0) ? current + 1 : current;
     }
 
-    function _bookingOf(uint256 run) private view returns (Booking memory) {
-        Entry storage entry = _entries[run];
-        uint64 lastBlock = SafeCastLib.toUint64((run + 1) * _runBlocks);
-        return Booking({leader: entry.leader, deputy: _entries[entry.deputyRun].leader, lastBlock: lastBlock});
+    function _leadEnd(uint256 tip, uint256 since, uint256 updatedAt) private view returns (uint256) {
+        uint256 earliest = tip % _runBlocks == 0 ? updatedAt + _leadTime / LEAD_DIVISOR : 0;
+        return Math.max(since + _leadTime, earliest);
+    }
+
+    function _bookingOf(uint256 run, address leader, uint256 deputyRun) private view returns (Booking memory) {
+        // The line ends at most one run for each prover beyond the tip.
+        unchecked {
+            uint64 lastBlock = SafeCastLib.toUint64((run + 1) * _runBlocks);
+            return Booking({leader: leader, deputy: _entries[deputyRun].leader, lastBlock: lastBlock});
+        }
     }
 
     function _registeredLeaderOf(uint256 run) private view returns (address leader) {

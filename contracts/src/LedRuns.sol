@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
+import {FixedPointMathLib as Math} from "solady/utils/FixedPointMathLib.sol";
 import {Bookings} from "./Bookings.sol";
 import {Boundaries} from "./Boundaries.sol";
 import {MarketRules, Parameters} from "./Parameters.sol";
@@ -60,11 +61,15 @@ abstract contract LedRuns is Boundaries {
     }
 
     /// @dev The caller has checked that the named checkpoints lead from the tip to block `toNumber` (ST-2).
-    function _requireLead(Checkpoint[] calldata named, uint256 toNumber) internal {
+    /// `firstAt` is the registration time of the first of them.
+    function _requireLead(Checkpoint[] calldata named, uint256 firstAt, uint256 toNumber) internal {
         Bookings rule = _bookings;
-        if (address(rule) == address(0)) return;
-        uint256 tipNumber = _tipNumber;
-        _publish(rule.admit(msg.sender, tipNumber, toNumber, _provableSince(named, tipNumber), _updatedAt));
+        // `Bookings` sees by the checkpoint's age that turns have begun, unless an update has come in this one.
+        if (address(rule) == address(0) || block.timestamp < _turnEndsAt) return;
+        (uint256 tipNumber, uint256 updatedAt, uint256 inOfficeSince) = (_tipNumber, _updatedAt, _inOfficeSince);
+        // A successor's first leader gets the whole time (ST-10).
+        uint256 since = Math.max(_provableSince(named, firstAt, tipNumber), inOfficeSince);
+        _publish(rule.admit(msg.sender, tipNumber, toNumber, since, updatedAt));
     }
 
     /// @dev Nodes read the events of the state update alone.
@@ -72,11 +77,14 @@ abstract contract LedRuns is Boundaries {
         if (booking.leader != address(0)) emit RunBooked(booking.leader, booking.deputy, booking.lastBlock);
     }
 
-    /// @dev When the block after the tip got its checkpoint. A successor's first leader gets the whole time (ST-10).
-    function _provableSince(Checkpoint[] calldata named, uint256 tipNumber) private view returns (uint256 since) {
+    /// @dev When the block after the tip got its checkpoint.
+    function _provableSince(Checkpoint[] calldata named, uint256 firstAt, uint256 tipNumber)
+        private
+        view
+        returns (uint256)
+    {
         uint256 place;
         while (named[place].number <= tipNumber) ++place;
-        since = _record(named[place].parentId).continuedAt;
-        if (since < _inOfficeSince) since = _inOfficeSince;
+        return place == 0 ? firstAt : _record(named[place].parentId).continuedAt;
     }
 }

@@ -28,10 +28,17 @@ abstract contract RedundancyTurns is Boundaries {
         Transition calldata transition = redundancy.transition;
         uint256 count = transition.leaves.length;
         bytes32 toHash = count == 0 ? bytes32(0) : transition.leaves[count - 1].blockHash;
-        if (count == 0 || _boundaries[toHash].claim != _claimOf(keccak256(abi.encode(transition)))) {
-            revert RW4_TransitionUnknown(toHash);
-        }
         address holder = transition.holder;
+        uint184 claim = _claimOf(
+            transition.from,
+            transition.fromNumber,
+            transition.system,
+            transition.leaves,
+            transition.shares,
+            holder,
+            transition.settledAt
+        );
+        if (count == 0 || _boundaries[toHash].claim != claim) revert RW4_TransitionUnknown(toHash);
         if (msg.sender != holder) revert RW4_NotYourTurn(holder);
         uint256 closesAt = transition.settledAt + redundancyWindow;
         if (block.timestamp > closesAt) revert RW4_WindowClosed(closesAt);
@@ -79,12 +86,22 @@ abstract contract RedundancyTurns is Boundaries {
         }
         uint64 settledAt = uint64(block.timestamp);
         emit RedundancyOpened(leaves[leaves.length - 1].blockHash, holder, settledAt + redundancyWindow, paid, shares);
-        bytes memory fields = abi.encode(from, fromNumber, system, leaves, shares, holder, settledAt);
-        // The struct's encoding is an offset, and then its fields. Building the struct would copy the leaves twice.
-        return _claimOf(keccak256(abi.encodePacked(uint256(32), fields)));
+        return _claimOf(from, fromNumber, system, leaves, shares, holder, settledAt);
     }
 
-    function _claimOf(bytes32 transitionHash) private pure returns (uint184) {
+    /// @dev The hash of the `Transition` with these fields. Its encoding is an offset, and then its fields. Building the
+    /// struct would copy the leaves twice.
+    function _claimOf(
+        bytes32 from,
+        uint64 fromNumber,
+        uint8 system,
+        Leaf[] calldata leaves,
+        uint256[] memory shares,
+        address holder,
+        uint64 settledAt
+    ) private pure returns (uint184) {
+        bytes memory fields = abi.encode(from, fromNumber, system, leaves, shares, holder, settledAt);
+        bytes32 transitionHash = keccak256(abi.encodePacked(uint256(32), fields));
         // The lower 184 bits, because the rest of the word holds the other fields of the boundary.
         // forge-lint: disable-next-line(unsafe-typecast)
         return uint184(uint256(transitionHash));

@@ -1,67 +1,77 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 pragma solidity 0.8.37;
 
-import {MarketRules, RefundGas, UpdateRules} from "../src/Parameters.sol";
+import {MarketRules} from "../src/Parameters.sol";
 import {IStateUpdate as I} from "../src/interfaces/IStateUpdate.sol";
+import {BookedRuns} from "./BookedRuns.sol";
 import {Defaults} from "./Defaults.sol";
-import {Settlement} from "./Settlement.sol";
 
-/// @notice Runs of eight blocks go round three provers (ST-12). A successor has switched the rule on at `BEGIN`, and
-/// found a checkpoint of block 4 that is a week old.
-contract LedRunsTest is Settlement {
-    uint32 private constant LEAD = 24 minutes;
-    uint64 private constant BEGIN = START + 7 days;
-    address private constant FIRST = address(0xB0);
-    address private constant SECOND = address(0xB1);
-    address private constant THIRD = address(0xB2);
-
-    function setUp() public {
-        vm.warp(START);
-        deployTrusting(Defaults.parameters(Defaults.market()));
-        enroll(FIRST, 3);
-        extend(4);
-        lead(LEAD);
-    }
-
+/// @notice Who may settle a booked run, and when (ST-12).
+contract LedRunsTest is BookedRuns {
     function test_ST12_eachLeaderSettlesItsRunAndEveryProofIsPaid() public {
-        extend(32);
-        for (uint64 run; run < 4; ++run) {
-            address leader = address(uint160(FIRST) + run % 3);
-            _refused(unproven(8 * run, 8 * run + 8), leader, BEGIN + LEAD);
+        extend(40);
+        for (uint64 run = 1; run < 5; ++run) {
+            address leader = address(uint160(FIRST) + (run - 1) % 3);
+            refused(unproven(8 * run, 8 * run + 8), leader, BEGIN + LEAD + (run == 1 ? 0 : DEPUTY));
             settle(8 * run, 8 * run + 8, leader);
         }
-        vm.assertEq(vault.creditOf(prover(0)), 12 * uint256(FEES));
+        vm.assertEq(vault.creditOf(prover(0)), 15 * uint256(FEES));
     }
 
-    function test_ST12_theRunOfAnAbsentLeaderOpensAsAWhole() public {
+    function test_ST12_aRunWithoutADeputyOpensAtTheEndOfTheLead() public {
         vm.warp(BEGIN + LEAD - 1);
-        extend(8);
-        _refused(unproven(0, 8), FIRST, BEGIN + LEAD);
+        extend(16);
+        refused(unproven(8, 16), FIRST, BEGIN + LEAD);
         vm.warp(BEGIN + LEAD);
-        settle(0, 8, SUBMITTER);
-        assertTip(8);
+        settle(8, 16, SUBMITTER);
+        assertTip(16);
+    }
+
+    function test_ST12_aLateRunGoesToTheDeputyAndThenToAll() public {
+        extend(32);
+        settle(8, 16, FIRST);
+        vm.warp(BEGIN + LEAD - 1);
+        refusedAs(FIRST, unproven(16, 20), SECOND, BEGIN + LEAD + DEPUTY);
+        vm.warp(BEGIN + LEAD);
+        settle(16, 20, FIRST);
+        vm.warp(BEGIN + LEAD + DEPUTY - 1);
+        refusedAs(THIRD, unproven(20, 24), SECOND, BEGIN + LEAD + DEPUTY);
+        vm.warp(BEGIN + LEAD + DEPUTY);
+        settle(20, 24, THIRD);
+        assertTip(24);
+    }
+
+    function test_ST12_theDeputysSenderMaySettleInItsTime() public {
+        extend(24);
+        settle(8, 16, FIRST);
+        vm.prank(FIRST);
+        state.nameSender(address(this));
+        refused(unproven(16, 24), SECOND, BEGIN + LEAD + DEPUTY);
+        vm.warp(BEGIN + LEAD);
+        state.submit(unproven(16, 24));
+        assertLine(line(THIRD, FIRST));
     }
 
     function test_ST12_aBacklogLeavesEachLeaderAMomentThatItCannotProlong() public {
         extend(32);
         vm.warp(BEGIN + 2 hours);
-        _beyond(unproven(0, 9), 8);
-        settle(0, 8, FIRST);
-        _refused(unproven(8, 16), SECOND, BEGIN + 2 hours + LEAD / 8);
-        settle(8, 9, SECOND);
-        settle(9, 16, SUBMITTER);
-        assertTip(16);
+        beyond(unproven(8, 17), 16);
+        settle(8, 16, FIRST);
+        refused(unproven(16, 24), SECOND, BEGIN + 2 hours + LEAD / 8 + DEPUTY);
+        settle(16, 17, SECOND);
+        settle(17, 24, SUBMITTER);
+        assertTip(24);
     }
 
     function test_ST12_onlyTheLeaderAndItsSenderCanUseItsName() public {
-        I.Update memory update = unproven(0, 4);
+        I.Update memory update = unproven(8, 12);
         update.submitter = FIRST;
         state.nameSender(address(this));
-        _refused(update, FIRST, BEGIN + LEAD);
+        refused(update, FIRST, BEGIN + LEAD);
         vm.prank(FIRST);
         state.nameSender(address(this));
         state.submit(update);
-        assertTip(4);
+        assertTip(12);
     }
 
     function test_ST10_aSenderOutlastsUpgradesUntilItIsRevoked() public {
@@ -69,66 +79,82 @@ contract LedRunsTest is Settlement {
         state.nameSender(address(this));
         lead(LEAD);
         lead(LEAD);
-        state.submit(unproven(0, 2));
+        state.book(FIRST);
+        extend(24);
+        settle(8, 16, SUBMITTER);
+        state.submit(unproven(16, 18));
         vm.prank(FIRST);
         state.nameSender(address(0));
-        _refused(unproven(2, 4), FIRST, BEGIN + 14 days + LEAD);
+        refused(unproven(18, 20), FIRST, BEGIN + 14 days + LEAD);
     }
 
     function test_ST12_namingOtherCheckpointsMovesNoClock() public {
-        settle(0, 4, FIRST);
+        settle(8, 12, FIRST);
         vm.warp(BEGIN + LEAD);
-        extend(8);
+        extend(16);
         vm.warp(BEGIN + LEAD + 60);
-        extend(12);
-        I.Update memory update = unproven(4, 8);
+        extend(20);
+        I.Update memory update = unproven(12, 16);
         update.checkpoints = chain;
-        _refused(update, FIRST, BEGIN + 2 * LEAD);
+        refused(update, FIRST, BEGIN + 2 * LEAD);
     }
 
-    function test_ST12_aRegistrationDoesNotTakeARunningLead() public {
+    function test_ST12_theDeputyOfALeaderThatLeavesLeadsAtOnce() public {
         extend(32);
-        settle(0, 8, FIRST);
-        settle(8, 16, SECOND);
-        settle(16, 24, THIRD);
-        enroll(address(0xB3), 1);
-        _refused(unproven(24, 32), FIRST, BEGIN + LEAD);
+        settle(8, 16, FIRST);
+        leave(SECOND);
+        refused(unproven(16, 24), FIRST, BEGIN + LEAD);
+        refusedAs(SECOND, unproven(16, 24), FIRST, BEGIN + LEAD);
+        settle(16, 24, FIRST);
+        assertLine(line(THIRD, FIRST));
     }
 
-    function test_ST12_aLeaderThatLeavesIsReplacedUntilNoneIsLeft() public {
+    function test_ST12_aDeputyThatLeavesHasNoTime() public {
         extend(32);
-        _leave(FIRST);
-        _refused(unproven(0, 8), THIRD, BEGIN + LEAD);
-        _leave(SECOND);
-        _leave(THIRD);
-        settle(0, 16, SUBMITTER);
-        enroll(address(0xB3), 1);
-        _refused(unproven(16, 24), address(0xB3), BEGIN + LEAD);
+        settle(8, 16, FIRST);
+        leave(FIRST);
+        refused(unproven(16, 24), SECOND, BEGIN + LEAD);
+        leave(SECOND);
+        settle(16, 24, SUBMITTER);
+        assertTip(24);
     }
 
-    function test_ST12_oldBlocksHaveNoLeader() public {
+    function test_ST12_withoutProversAnUpdateMayCrossRuns() public {
         extend(32);
-        vm.warp(BEGIN + 5 hours - 1);
-        settle(0, 8, FIRST);
-        _beyond(unproven(8, 32), 16);
-        vm.warp(BEGIN + 5 hours);
+        leave(FIRST);
+        leave(SECOND);
+        beyond(unproven(8, 32), 16);
+        leave(THIRD);
         settle(8, 32, SUBMITTER);
         assertTip(32);
     }
 
+    function test_ST12_oldBlocksHaveNoLeader() public {
+        extend(40);
+        vm.warp(BEGIN + 5 hours - 1);
+        settle(8, 16, FIRST);
+        beyond(unproven(16, 40), 24);
+        vm.warp(BEGIN + 5 hours);
+        settle(16, 40, SUBMITTER);
+        assertTip(40);
+    }
+
     function test_ST12_aTurnHasNoLeader() public {
         vm.warp(BEGIN + 5 hours);
-        settle(0, 4, SUBMITTER);
-        extend(32);
-        settle(4, 32, SUBMITTER);
-        assertTip(32);
+        settle(8, 12, SUBMITTER);
+        extend(40);
+        settle(12, 40, SUBMITTER);
+        assertTip(40);
     }
 
     function test_ST12_aSuccessorSwitchesTheRuleOff() public {
         lead(0);
         extend(32);
-        settle(0, 32, SUBMITTER);
+        settle(8, 32, SUBMITTER);
         assertTip(32);
+        vm.assertEq(address(state.bookings()), address(0));
+        vm.expectRevert(abi.encodeWithSelector(I.ST12_NoLedRuns.selector));
+        book(FIRST);
     }
 
     function test_ST12_needsRunsAndNoAssignedBlocks() public {
@@ -142,32 +168,28 @@ contract LedRunsTest is Settlement {
     }
 
     function test_ST1_aLostRaceRevertsOnlyIfAsked() public {
-        extend(8);
-        (I.Update memory won, I.Update memory lost) = (unproven(0, 4), unproven(0, 6));
+        extend(16);
+        (I.Update memory won, I.Update memory lost) = (unproven(8, 12), unproven(8, 14));
         vm.prank(FIRST);
         state.submitOrRevert(won);
         lost.tooFew = 2;
-        vm.expectRevert(abi.encodeWithSelector(I.ST1_AlreadyProven.selector, 6, 4));
+        vm.expectRevert(abi.encodeWithSelector(I.ST1_AlreadyProven.selector, 14, 12));
         state.submitOrRevert(lost);
         state.submit(lost);
-        assertTip(4);
+        assertTip(12);
     }
 
-    function lead(uint32 leadTime) public {
-        upgradeTo(UpdateRules(leadTime, new RefundGas[](0)));
+    function refused(I.Update memory update, address leader, uint256 endsAt) private {
+        refusedAs(address(this), update, leader, endsAt);
     }
 
-    function _leave(address who) private {
-        vm.prank(who);
-        provers.deregister();
-    }
-
-    function _refused(I.Update memory update, address leader, uint256 endsAt) private {
+    function refusedAs(address sender, I.Update memory update, address leader, uint256 endsAt) private {
         vm.expectRevert(abi.encodeWithSelector(I.ST12_NotYourRun.selector, leader, endsAt));
+        vm.prank(sender);
         state.submit(update);
     }
 
-    function _beyond(I.Update memory update, uint256 lastBlock) private {
+    function beyond(I.Update memory update, uint256 lastBlock) private {
         vm.expectRevert(abi.encodeWithSelector(I.ST12_BeyondRun.selector, lastBlock));
         submitAs(FIRST, update);
     }

@@ -2,6 +2,7 @@
 pragma solidity 0.8.37;
 
 import {CheckpointRecord} from "../../src/Types.sol";
+import {IBookings} from "../../src/interfaces/IBookings.sol";
 import {ICheckpointRegistry} from "../../src/interfaces/ICheckpointRegistry.sol";
 import {IFeeSignal} from "../../src/interfaces/IFeeSignal.sol";
 import {IProverRegistry} from "../../src/interfaces/IProverRegistry.sol";
@@ -20,7 +21,7 @@ contract Lens {
         IFeeSignal signal;
     }
 
-    uint256 private constant FIXED = 35;
+    uint256 private constant FIXED = 36;
 
     /// @notice All that can be observed now.
     /// @param at Where the contracts are.
@@ -35,7 +36,7 @@ contract Lens {
         address[] calldata accounts
     ) external view returns (uint256[] memory words) {
         uint256 count = at.provers.count();
-        words = new uint256[](FIXED + 2 * count + 7 * checkpoints.length + 3 * blocks.length + 8 * accounts.length);
+        words = _withLine(at, FIXED + 2 * count + 7 * checkpoints.length + 3 * blocks.length + 8 * accounts.length);
         uint256 next = _fixed(at, words);
         words[next++] = count;
         for (uint256 i; i < count; ++i) {
@@ -56,6 +57,20 @@ contract Lens {
         }
         for (uint256 i; i < accounts.length; ++i) {
             next = _account(at, accounts[i], words, next);
+        }
+    }
+
+    /// @dev Makes room for so many words. The last of them is the number of bookings, which follow it.
+    function _withLine(Contracts calldata at, uint256 next) private view returns (uint256[] memory words) {
+        IBookings.Booking[] memory line;
+        IBookings bookings = at.state.bookings();
+        if (address(bookings) != address(0)) (line,) = bookings.line(0, type(uint256).max);
+        words = new uint256[](next + 3 * line.length);
+        words[next - 1] = line.length;
+        for (uint256 i; i < line.length; ++i) {
+            words[next++] = uint160(line[i].leader);
+            words[next++] = uint160(line[i].deputy);
+            words[next++] = line[i].lastBlock;
         }
     }
 

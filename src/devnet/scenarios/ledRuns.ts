@@ -1,9 +1,12 @@
 /**
- * ST-12, OC-6: two provers lead runs in turn, and one of them has no node. The other one proves the absent leader's
- * run, waits for the end of the lead, and is paid for all of its work.
+ * ST-12, OC-6: two provers book runs, and one of them has no node. The other one proves the absent leader's run,
+ * waits for the end of the lead, and is paid for all of its work.
  */
 import { Context, Duration, Effect } from "effect"
-import { registerProver } from "../../chains/l1/account/Registration.ts"
+import { encodeFunctionData } from "viem"
+import { sendFrom } from "../../chains/l1/account/Payer.ts"
+import { type PaidContracts, payerOf, registerProver } from "../../chains/l1/account/Registration.ts"
+import { stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import { noMarketRules } from "../../domain/contracts/MarketRules.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import { Settler } from "../../prover/roles/settler/Settler.ts"
@@ -23,9 +26,19 @@ interface AwaitedRun {
   readonly until: number
 }
 
+/** Books a run as a node would. Nothing else sends from the account, so its nonce shows whether that is done. */
+const bookOnce = Effect.fnUntraced(function*(contracts: PaidContracts) {
+  const data = encodeFunctionData({ abi: stateUpdateAbi, functionName: "book", args: [contracts.account.address] })
+  const booking = { to: contracts.deployment.stateUpdate, data }
+  let first: number | undefined
+  const missing = (_: bigint, nonce: number) => Effect.succeed(nonce > (first ??= nonce) ? undefined : booking)
+  yield* sendFrom(payerOf(contracts), { step: "booking a run", missing })
+})
+
 const seeWait = Effect.fnUntraced(function*({ devnet }: Stage) {
   const { account } = operatorAccount(1)
   yield* registerProver({ ...devnet, account })
+  yield* bookOnce({ ...devnet, account })
   const status = Context.get(devnet.operators[0]!.node, Settler).changes()
   const run = yield* eventually(status, ({ activity }) => activity._tag === "AnotherProversRun" ? activity : undefined)
   const { first, last, leader } = run

@@ -13,7 +13,7 @@ import { rulesOf } from "./MarketRules.ts"
 import { isRegistered } from "./Provers.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 import type { Office } from "./Succession.ts"
-import { turnAt } from "./Turns.ts"
+import { runningAt } from "./Turns.ts"
 import type { Chain } from "./Update.ts"
 
 /** The bookings as L1 shows them. */
@@ -78,7 +78,8 @@ export const requireLead = (
   if (!leadTime) return Result.succeed({ state: office, effects: [] })
   const oldest = checkpoints.find(({ number }) => number > tip.number)!
   const since = max(registry.records.get(oldest.id)!.registeredAt, office.since)
-  const { inFallback } = turnAt(chain, now)
+  // Any other turn shows in the age of the checkpoint.
+  const inFallback = runningAt(tip, now) !== undefined
   const lead = leadAt(parameters, { ...rotaIn(chain), tip: tip.number, updatedAt: tip.updatedAt, since, inFallback }, now)
   const line = office.bookings ?? []
   const ahead = beyondTip(line, toNumber)

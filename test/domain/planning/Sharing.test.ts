@@ -1,5 +1,6 @@
 /** A planner beside provers that replace its proofs, with assigned blocks, and with led runs. */
 import { describe, expect, it } from "vitest"
+import { noAssignment } from "../../../src/domain/contracts/Assignment.ts"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { blockAtom } from "../../../src/domain/planning/Atom.ts"
@@ -219,10 +220,11 @@ describe("OC-6: led runs", () => {
   const lead = 24 * minute
   const stranger = prover(9)
 
-  /** Runs of 8 blocks go round the provers, and the first run's blocks are there. */
+  /** The provers have booked runs of 8 blocks, and the first run's blocks are there. With two, the second is the first one's deputy. */
   const led = (order, more = {}, updateBlocks = 8) => {
     const planner = plannerOf({ ledRuns: { ...noMarketRules, updateBlocks, leadTime: lead / 1_000 } }, more)
-    planner.assign({ order, among: order.length }, 0)
+    const bookings = order.map((leader, i) => ({ leader, deputy: order[i + 1] ?? null, lastBlock: updateBlocks * (i + 1) }))
+    planner.assign(noAssignment, 0, { assignment: { order, among: order.length }, bookings })
     grow(planner, 8)
     return planner
   }
@@ -235,6 +237,54 @@ describe("OC-6: led runs", () => {
     settle(planner, 8, now, { provers: [bob], ownLeaves })
     return planner
   }
+
+  it("the others leave a second minute to the deputy", () => {
+    const planner = led([bob, carol, me])
+    expect(starts(planner, minute)).toEqual([])
+    expect(planner.look(minute).deadline).toBe(2 * minute)
+    expect(starts(planner, 2 * minute)).toEqual([1, 2, 3, 4, 5, 6, 7, 8])
+  })
+
+  it("a deputy leaves a block to the leader, but loses none to a rival that claims it or proves it first", () => {
+    const planner = led([bob, me, carol], { capacity: 2 })
+    claims(planner, bob, 1, minute)
+    claims(planner, carol, 2, minute)
+    planner.add(by(2, stranger), minute)
+    expect(starts(planner, minute)).toEqual([2, 3])
+    planner.add(by(0, bob), minute)
+    for (const from of [1, 2]) planner.add(by(from, me), 3 * minute, true)
+    expect(leavesOf(planner, lead)).toEqual([bob, me, me])
+  })
+
+  it.each([["leader", [me, bob, carol]], ["bystander", [carol, bob, me]]])("a %s prefers the deputy's proof to a stranger's earlier one", (_, order) => {
+    const planner = led(order, { capacity: 0 })
+    planner.resize({ capacity: 0 })
+    planner.add(by(0, stranger), 0)
+    claims(planner, bob, 1, 1.9 * minute)
+    expect(leavesOf(planner, 2 * minute)).toEqual([])
+    planner.add(by(0, bob), 2 * minute)
+    expect(leavesOf(planner, lead)).toEqual([bob])
+  })
+
+  it("a node uses a stranger's proof when neither leader nor deputy has begun the block", () => {
+    const planner = led([bob, carol, me], { capacity: 0 })
+    planner.add(by(0, stranger), 0)
+    expect([leavesOf(planner, 2 * minute - 1), leavesOf(planner, 2 * minute)]).toEqual([[], [stranger]])
+  })
+
+  it("a run that no prover has booked is an open race", () => {
+    const planner = led([], {})
+    planner.assign(noAssignment, 0, { assignment: { order: [bob], among: 1 }, bookings: [{ leader: bob, deputy: null, lastBlock: 16 }] })
+    expect(starts(planner, 0)).toEqual([1, 2, 3, 4, 5, 6, 7, 8])
+  })
+
+  it("under an earlier state update, runs go round the provers", () => {
+    const planner = led([], {})
+    expect(planner.follow({ ...noMarketRules, updateBlocks: 8, leadTime: lead / 1_000, rotates: true })).toBe(false)
+    planner.assign({ order: [bob, me], among: 2 }, 0)
+    grow(planner, 9)
+    expect(starts(planner, 0)).toEqual([9])
+  })
 
   it("a helper begins what the leader has not begun within a minute", () => {
     const planner = led([bob, me])
@@ -271,8 +321,16 @@ describe("OC-6: led runs", () => {
 
   it("in a backlog, only the node's next run comes before that of an absent leader", () => {
     const planner = led([bob, me], { capacity: 9, maxLeaves: 64 })
+    const bookings = [{ leader: bob, deputy: null, lastBlock: 8 }, { leader: me, deputy: bob, lastBlock: 16 }]
+    planner.assign(noAssignment, 0, { assignment: { order: [bob, me], among: 2 }, bookings })
     grow(planner, 64)
     expect(starts(planner, minute)).toEqual([9, 10, 11, 12, 13, 14, 15, 16, 1])
+  })
+
+  it("in a backlog, a deputy takes the oldest blocks first, because its time to settle them is short", () => {
+    const planner = led([bob, me], { capacity: 9, maxLeaves: 64 })
+    grow(planner, 64)
+    expect(starts(planner, minute)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9])
   })
 
   it("a leader makes its own merges, and refuses one that renames its blocks", () => {

@@ -45,7 +45,8 @@ const after = (ownTime, peersTime, ledRuns?) => {
   pass(ownTime, [])
   planner.add(proofBy(me, 1), now, true)
   planner.ended({ from: 0, to: 1 })
-  planner.assign({ order: [peer, me], among: 2 }, now)
+  const assignment = { order: [peer, me], among: 2 }
+  planner.assign(assignment, now, { assignment, bookings: [{ leader: peer, deputy: null, lastBlock: 64 }] })
   grow(2)
   pass(peersTime, [2])
   planner.add(proofBy(peer, 2), now)

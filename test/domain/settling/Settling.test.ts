@@ -298,8 +298,25 @@ describe("FM-7: a node that wants a higher price", () => {
 
 describe("ST-12: led runs", () => {
   const led = (leader: typeof me, endsAt: bigint) => ({ lead: { leader, lastBlock: 2, endsAt }, provers: new Set([other]) })
+  const asDeputy = (from: bigint) => ({ lead: { leader: other, deputy: { prover: me, from }, lastBlock: 2, endsAt: from + 180n } })
+
+  it("a deputy makes the proof for L1 ahead, and sends it when its time comes", () => {
+    const stepAt = (from: bigint) => decide({ rollup: asDeputy(from), policy: { statedAssembly: 20_000 } }).step
+    assert.deepNestedInclude(stepAt(81n), { "because._tag": "AnotherProversRun", "because.until": 81_000 })
+    assert.deepNestedInclude(stepAt(80n), { _tag: "Submit", "waits.until": 80_000 })
+    assert.notProperty(stepAt(60n), "waits")
+  })
+
+  it("a deputy's head start behind the leader has passed when its time comes", () => {
+    const policy = { headStart: 9 }
+    const { memory } = decide({ rollup: asDeputy(61n), policy })
+    const later = decide({ rollup: asDeputy(60n), policy, memory, now: memory.ready!.at + 9 })
+    assert.deepStrictEqual([word(decide({ rollup: asDeputy(60n), policy }).step), word(later.step)], ["OthersGoFirst", "Submit to 2"])
+  })
 
   it.each<[string, Case, string]>([
+    ["a run without a leader is a race to its end", { rollup: { lead: { leader: undefined, lastBlock: 2, endsAt: 0n } } }, "Submit to 2"],
+    ["a deputy settles even if it does not race", { rollup: asDeputy(60n), policy: { races: false } }, "Submit to 2"],
     ["the leader settles the rest of its run at once", { rollup: led(me, 61n), policy: { headStart: 9 } }, "Submit to 2"],
     ["and still goes first after its lead", { rollup: led(me, 60n), policy: { headStart: 9 } }, "Submit to 2"],
     ["even if it does not race", { rollup: led(me, 61n), policy: { races: false } }, "Submit to 2"],

@@ -212,6 +212,8 @@ export const transactionOf = (
       return to(at.signal, "FeeSignal", "flag")
     case "Petition":
       return to(at.signal, "FeeSignal", "petition")
+    case "Book":
+      return to(at.state, "StateUpdate", "book", [event.prover])
     case "NameSender":
       return to(at.state, "StateUpdate", "nameSender", [event.account])
   }

@@ -30,10 +30,13 @@ export const successes: ReadonlyArray<string> = [
     "Lapse",
     "Flag",
     "Petition",
-    "NameSender"
+    "NameSender",
+    "Book"
   ].map((kind) => `${kind} succeeded`),
   ...["AlreadyProven", "UpdatedInTurn", "TurnMissed", "PotShort", "DebtPaid", "Lapsed", "RedundancyOpened", "MultiplierRaised"].map((name) => `saw ${name}`),
   ...["RefundShort", "RolledOver", "Substituted", "TopUpsLimited", "PetitionCarried"].map((name) => `saw ${name}`),
+  "saw a leader earn a booking",
+  "saw a deputy settle",
   "saw a refund",
   "saw a refund above the highest base fee",
   "saw a refund of an older vault by other figures",
@@ -85,6 +88,7 @@ export const refusals: ReadonlyArray<string> = Object.entries({
     "RW8_FeesNotCertified",
     "RW8_GasNotCertified"
   ],
+  Book: ["ST12_NoLedRuns", "ST12_NotTheProver", "ST12_NotRegistered", "ST12_AlreadyBooked"],
   SubmitRedundant: [
     "RW4_TransitionUnknown",
     "RW4_NotYourTurn",

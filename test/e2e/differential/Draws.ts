@@ -9,6 +9,7 @@ import { type Address, BlockHash, StateRoot, toAddress, toHex32, zeroAddress } f
 import { remembered } from "../../../src/domain/Remembered.ts"
 import { Leaf } from "../../../src/domain/Proof.ts"
 import type { StatedTransition } from "../../../src/domain/contracts/Transition.ts"
+import { rotaIn } from "../../../src/domain/contracts/LedRuns.ts"
 import { type Lead, leadAt } from "../../../src/domain/contracts/Lead.ts"
 import { rulesOf } from "../../../src/domain/contracts/MarketRules.ts"
 import { isLive } from "../../../src/domain/contracts/Registry.ts"
@@ -136,12 +137,11 @@ export const passed = ({ checkpoints, state }: Draft): ReadonlyArray<Checkpoint>
 
 /** The lead that the next update would meet (ST-12). */
 export const leadOf = (draft: Draft): Lead | undefined => {
-  const { at, state: { office, parameters, provers, registry, tip } } = draft
+  const { at, state: { office, parameters, registry, tip } } = draft
   const [oldest] = provable(draft)
   if (oldest === undefined) return undefined
   const since = max(registry.records.get(oldest.id)!.registeredAt, office.since)
-  const assignment = { order: provers.order.map(({ prover }) => prover), among: tip.proversThen }
-  return leadAt(parameters, { tip: tip.number, updatedAt: tip.updatedAt, since, assignment, inFallback: false }, at)
+  return leadAt(parameters, { ...rotaIn(draft.state), tip: tip.number, updatedAt: tip.updatedAt, since, inFallback: false }, at)
 }
 
 type Kind = Event["_tag"]
@@ -157,6 +157,7 @@ const boundaries = (draft: Omit<Draft, "at">, now: bigint): ReadonlyArray<readon
   const { state: { tip } } = draft
   const revertAt = revertDueAt(tip, parameters)
   const { named } = draft.state.office
+  const lead = leadOf({ ...draft, at: now })
   return [
     ...(named === undefined ? [] : [0n, 1n].map((delays) => [named.dueAt + delays * BigInt(parameters.successionDelay), "InstallSuccessor"] as const)),
     revertAt === 0n ? [idleClock(draft.state).since + seconds("proofDeadline"), "AnnounceRevert"] : [revertAt, "RevertUnproven"],
@@ -167,7 +168,7 @@ const boundaries = (draft: Omit<Draft, "at">, now: bigint): ReadonlyArray<readon
     ...(endsAt === 0n ? [] : [0n, 1n, 2n, 8n, 9n].map((turns) => [endsAt + turns * seconds("turnLength"), "SubmitUpdate"] as const)),
     ...transitions.slice(-3).map(({ settledAt }) => [settledAt + seconds("redundancyWindow"), "SubmitRedundant"] as const),
     ...[...provers.leaving.values()].map((time) => [time, "Withdraw"] as const),
-    [leadOf({ ...draft, at: now })?.endsAt ?? 0n, "SubmitUpdate"],
+    ...[lead?.endsAt, lead?.deputy?.from].map((time) => [time ?? 0n, "SubmitUpdate"] as const),
     [next(seconds("redundancyWindow")), "SubmitRedundant"],
     [next(seconds("redundancyWindow")) + seconds("redundancyWindow"), "Lapse"],
     [idleClock(draft.state).since + BigInt(rulesOf(parameters).signalIdle), "Flag"],
@@ -187,6 +188,10 @@ export const nextTime = (draft: Omit<Draft, "at">, last: bigint): { readonly at:
   if (revertAt > last && random.chance(4, 5)) return { at: revertAt + random.below(3n), kind: "RevertUnproven" }
   const { named } = draft.state.office
   if (named !== undefined && named.dueAt > last && random.chance(1, 4)) return { at: named.dueAt + random.below(3n), kind: "InstallSuccessor" }
+  const { deputy, endsAt = 0n } = leadOf({ ...draft, at: last }) ?? {}
+  if (deputy !== undefined && deputy.from > last && random.chance(1, 4)) {
+    return { at: pick(random, [deputy.from, endsAt]) - random.below(2n), kind: "SubmitUpdate" }
+  }
   const running = runningAt(draft.state.tip, last)
   if (running !== undefined && random.chance(3, 4)) return { at: last + random.below(running.endsAt - last + 1n), kind: "SubmitUpdate" }
   return weighted(random, [

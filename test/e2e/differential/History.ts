@@ -12,6 +12,7 @@ import type { Outcome } from "../../../src/domain/contracts/Emission.ts"
 import type { Candidate } from "../../../src/domain/contracts/Succession.ts"
 import { payeeOf } from "../../../src/domain/contracts/Vault.ts"
 import { generationOf } from "../../../src/domain/contracts/Registry.ts"
+import { rulesOf } from "../../../src/domain/contracts/MarketRules.ts"
 import { isRegistered } from "../../../src/domain/contracts/Provers.ts"
 import { type SeededRandom, seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { accounts, anyone, blockAt, caller, type Draft, everybody, leadOf, nextTime, number, pick, refuses, totalsAt, weighted } from "./Draws.ts"
@@ -57,6 +58,7 @@ const weights: ReadonlyArray<readonly [number, Kind]> = [
   [12, "Flag"],
   [5, "Petition"],
   [1, "NameSender"],
+  [1, "Book"],
   [2, "HandOver"],
   [2, "NameSuccessor"],
   [1, "InstallSuccessor"]
@@ -81,6 +83,9 @@ const early: ReadonlyArray<readonly [number, Kind]> = [
 ]
 
 const earlyCalls = 9
+
+/** With led runs, these come more often. A leader meets a deputy only after several of them. */
+const ledCalls: ReadonlyArray<Kind> = ["Book", "Book", "SubmitUpdate", "SubmitUpdate", "RegisterCheckpoint"]
 
 const drawSigners = (random: SeededRandom, validators: number, epoch: bigint) => {
   const all = (1n << BigInt(validators)) - 1n
@@ -256,6 +261,11 @@ const draw = (draft: Draft, kind: Kind, pairs: ReadonlyArray<ValidatorKeyPair>):
       return only({ _tag: kind, sender, at })
     case "NameSender":
       return only({ _tag: kind, sender: leadOf(draft)?.leader ?? sender, at, account: caller(random) })
+    case "Book": {
+      const prover = random.chance(5, 6) && state.provers.order.length > 0 ? pick(random, state.provers.order).prover : anyone(random)
+      const own = prover === zeroAddress ? sender : pick(random, [prover, state.office.senders?.get(prover) ?? prover])
+      return only({ _tag: kind, sender: random.chance(7, 8) ? own : sender, at, prover })
+    }
     case "Petition":
     case "Flag": {
       const known = [...state.vault.accounts].filter(([account, { reputation }]) => account !== zeroAddress && reputation.updates > 0)
@@ -311,7 +321,9 @@ export const drawHistory = ({ at: begin, candidates, genesis, pairs, seed, state
     const next = nextTime(draft, at)
     at = next.at
     const usual = weighted(random, history.length < earlyCalls ? early : history.length < length / 3 ? weights : lateWeights(draft.state))
-    const scripted = draw({ ...draft, at }, next.kind !== undefined && random.chance(2, 3) ? next.kind : usual, pairs)
+    const isLed = rulesOf(draft.state.parameters).leadTime !== undefined && history.length >= earlyCalls
+    const kind = isLed && random.chance(1, 3) ? pick(random, ledCalls) : usual
+    const scripted = draw({ ...draft, at }, next.kind !== undefined && random.chance(2, 3) ? next.kind : kind, pairs)
     if (scripted === undefined) continue
     history.push(scripted)
     const stepped = step(draft.state, scripted.event)

@@ -81,6 +81,7 @@ const used = (state: RollupState, parameters: ProtocolParameters, time: bigint) 
     provers: state.provers,
     assignment: assignmentOf(state, parameters),
     leaders: parameters.market?.leadTime && ifLed(state),
+    bookings: state.bookings ?? [],
     fund: books.settlementFund ?? 0n,
     multipliers: [0n, 1n, 2n, 5n].map((later) => multiplierIn(parameters, signal, epochOf(parameters, time) + later)),
     vault: [unallocated(books), available(books), books.debts, books.redundancyReserve, books.protocolReserve, books.credited - books.claimed],

@@ -37,7 +37,8 @@ const goodUpdate = (draft: Draft): Update | undefined => {
   if (beyond.length === 0) return undefined
   const place = random.chance(1, 2) ? 0 : random.integer(beyond.length)
   const last = beyond[place]!
-  const reach = Math.min(last.number, tip.number + longest)
+  const runEnd = leadOf(draft)?.lastBlock
+  const reach = Math.min(last.number, runEnd !== undefined && random.chance(5, 6) ? runEnd : tip.number + longest)
   const end = random.chance(1, 2) ? reach : tip.number + 1 + random.integer(reach - tip.number)
   const older = passed(draft).slice(1)
   // Naming checkpoints that the tip has passed already is no use and no harm.
@@ -106,9 +107,10 @@ const drawBaseFee = (random: Draft["random"]): bigint => pick(random, [0n, 1n, 1
 /** Any account, or in a led run mostly one that may send (ST-12). */
 const drawSender = (draft: Draft): Address => {
   const { random, state: { office } } = draft
-  const leader = leadOf(draft)?.leader
-  if (leader === undefined || random.chance(1, 2)) return caller(random)
-  return pick(random, [leader, office.senders?.get(leader) ?? leader])
+  const { deputy, leader } = leadOf(draft) ?? {}
+  if (leader === undefined || random.chance(1, 4)) return caller(random)
+  const prover = deputy !== undefined && random.chance(draft.at < deputy.from ? 1 : 3, 4) ? deputy.prover : leader
+  return pick(random, [prover, office.senders?.get(prover) ?? prover])
 }
 
 /** An update; none where nothing is provable. */

@@ -83,6 +83,12 @@ export const wordsOf = (observed: Observation, at: bigint, { bond }: ProtocolPar
       [`account ${account} updates`, BigInt(updates)],
       [`account ${account} hasFlagged`, yes(hasFlagged)],
       [`account ${account} sender`, BigInt(sender)]
+    ]),
+    ["bookings", BigInt(observed.bookings.length)],
+    ...observed.bookings.flatMap(({ deputy, lastBlock, leader }, i): ReadonlyArray<Word> => [
+      [`booking ${i} leader`, BigInt(leader)],
+      [`booking ${i} deputy`, BigInt(deputy ?? 0)],
+      [`booking ${i} lastBlock`, BigInt(lastBlock)]
     ])
   ]
 }

@@ -149,11 +149,15 @@ const hasTurnOfNobody = (effects: ReadonlyArray<Emission>): boolean => {
 }
 
 /** What a successful call showed of the rules for expensive gas (RW-11, RW-12, FM-7). */
-const marketSights = ({ boundaries, parameters }: State, event: Event, effects: ReadonlyArray<Emission>): ReadonlyArray<string> => {
+const marketSights = ({ boundaries, office, parameters }: State, event: Event, effects: ReadonlyArray<Emission>): ReadonlyArray<string> => {
+  const [booking] = office.bookings ?? []
+  const isUpdate = effects.some(({ _tag }) => _tag === "StateUpdated")
   const { refundMaxBaseFee, rollover, signalIdle, vaultRevision } = rulesOf(parameters)
   const refunds = effects.filter((effect) => effect._tag === "Credited" && effect.kind === "refund").length
   const releases = effects.filter((effect) => effect._tag === "Released" && effect.reserve === "settlement").length
   const sights = {
+    "a leader earn a booking": isUpdate && effects.some(({ _tag }) => _tag === "RunBooked"),
+    "a deputy settle": isUpdate && event.sender === booking?.deputy,
     "a refund": refunds > 0,
     "a refund above the highest base fee": refunds > 0 && event._tag === "SubmitUpdate" && event.baseFee > refundMaxBaseFee,
     "a refund of an older vault by other figures": refunds > 0 && vaultRevision === 2,

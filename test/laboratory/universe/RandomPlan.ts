@@ -174,6 +174,9 @@ const isUnopposedLie = (lie: Fault, faults: ReadonlyArray<Fault>): boolean =>
     other.at <= endOf(lie) && endOf(other) + 300 >= lie.at
   )
 
+/** A quarter of the seeds after the first ones have led runs. */
+const isLed = (seed: number): boolean => seed > 22 && seed % 4 === 1
+
 export const planOf = (seed: number): Plan => {
   const random = seededRandom("universe", seed)
   const isLong = random.chance(1, 6)
@@ -198,6 +201,7 @@ export const planOf = (seed: number): Plan => {
     ...plan,
     faults: plan.faults.filter((fault) => !isUnopposedLie(fault, plan.faults)),
     ...seed % 7 === 0 && { faults: [], gossipLoss: 0 },
-    ...seed % 11 === 0 && { market: { assignedBlocks: seed % 22 === 0, ...seed % 44 === 33 && { leadTime: 60 } } }
+    ...seed % 11 === 0 && { market: { assignedBlocks: seed % 22 === 0 } },
+    ...isLed(seed) && { market: { assignedBlocks: false, leadTime: 60 } }
   }
 }

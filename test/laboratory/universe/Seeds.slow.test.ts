@@ -14,8 +14,8 @@ afterAll(() => runner.stop())
 
 const runSeed = remembered((seed: number) => runner.run(planOf(seed)), String)
 
-// Seed 7 is calm. Seeds 11 and 22 have a settlement fund.
-test.each([1, 2, 3, 4, 5, 6, 7, 11, 22])("ND-1, ND-3, ND-5: seed %i violates no invariant", async (seed) => {
+// Seed 7 is calm. Seeds 11 and 22 have a settlement fund, and 25 has led runs.
+test.each([1, 2, 3, 4, 5, 6, 7, 11, 22, 25])("ND-1, ND-3, ND-5: seed %i violates no invariant", async (seed) => {
   const { log, violation } = await runSeed(seed)
   assert.isUndefined(violation, `${violation?.detail}; see \`npm run -s universe -- --seed ${seed}\``)
   assert.isTrue(log.some((line) => line.includes("code=BlocksSettled")))

@@ -43,7 +43,7 @@ export const compilerSettings = {
 } as const
 
 /** With the runs of the other contracts, the state update's code exceeds L1's limit of 24,576 bytes. */
-export const stateUpdateOptimizer = { enabled: true, runs: 200 } as const
+export const stateUpdateOptimizer = { enabled: true, runs: 800 } as const
 
 /** The contracts do not compile. Fix the source that the message names. If a file is missing, run `npm ci`. */
 export class ContractsDoNotCompile extends Schema.TaggedError<ContractsDoNotCompile>()("ContractsDoNotCompile", {

@@ -17,8 +17,8 @@ import { makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { IsPaused } from "./OfficeWatch.ts"
 
-/** After a refusal, or while gas is too expensive, the node tries once in so many ticks. Providers count each try. */
-const ticksAfterRefusal = 30
+/** The pause after a refusal, and while gas is too expensive. Providers count each try. */
+const pauseAfterRefusal = Duration.seconds(30)
 
 /** The key of the booking that is due, if one is. A node whose proofs L1 does not take would only miss its run. */
 const dueBooking = Effect.fnUntraced(function*(configured: ProtocolParameters, seen: Rollup) {
@@ -40,8 +40,11 @@ export const bookRuns = Effect.fnUntraced(function*(
   const { changes } = yield* RollupView
   const orObstacle = makeOrObstacle("book a run")
   const terms = { subject: "the booking of a run", block: null, worth: null, expiresAt: null, expected: [] }
+  // While nothing is due, no failure lasts.
+  const endAlarm = orObstacle(Effect.void)
   const nextKey = changes.pipe(
-    Stream.mapEffect((seen) => Effect.tap(dueBooking(configured, seen), (key) => key ? Effect.void : orObstacle(Effect.void))),
+    Stream.mapEffect((seen) => dueBooking(configured, seen)),
+    Stream.tap((key) => key === undefined ? endAlarm : Effect.void),
     Stream.filter((key) => key !== undefined),
     Stream.runHead,
     Effect.flatMap(Option.match({ onNone: () => Effect.never, onSome: Effect.succeed }))
@@ -50,6 +53,6 @@ export const bookRuns = Effect.fnUntraced(function*(
     const key = yield* nextKey
     const obstacle = yield* orObstacle(outbox.offer({ ...terms, key, call: { kind: "book", prover: account } }))
     const passesSoon = !obstacle || (obstacle._tag === "Held" && obstacle.hold._tag === "AnotherFirst")
-    yield* Effect.sleep(Duration.toMillis(tick) * (passesSoon ? 1 : ticksAfterRefusal))
+    yield* Effect.sleep(passesSoon ? tick : pauseAfterRefusal)
   }
 })

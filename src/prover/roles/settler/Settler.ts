@@ -8,7 +8,9 @@
 import { Context, Duration, Effect, Layer, Option, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 import { L1 } from "../../../chains/l1/L1.ts"
+import { rotaOf } from "../../../chains/l1/RollupState.ts"
 import { RollupView } from "../../../chains/l1/RollupView.ts"
+import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
@@ -17,6 +19,7 @@ import { OutgoingKind } from "../../../domain/outbox/Outgoing.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { completionTime } from "../../../domain/ProofTimes.ts"
 import { Activity } from "../../../domain/settling/Activity.ts"
+import { Leading, leadingOf } from "../../../domain/settling/Leading.ts"
 import { beyondReach } from "../../../domain/settling/Reach.ts"
 import { TurnActivity } from "../../../domain/settling/RedundantProof.ts"
 import type { SettlingPolicy } from "../../../domain/settling/Settling.ts"
@@ -121,7 +124,9 @@ export class SettlerStatus extends Schema.Class<SettlerStatus>("lignum/SettlerSt
   /** The pending transaction, of any kind. */
   inFlight: Schema.NullOr(Schema.Struct({ kind: OutgoingKind, subject: Schema.String, hash: TransactionHash })),
   /** The last block of this node's last confirmed update. */
-  lastSettled: Schema.NullOr(BlockNumber)
+  lastSettled: Schema.NullOr(BlockNumber),
+  /** Only with led runs (ST-12). */
+  leading: Schema.optional(Leading)
 }) {}
 
 export const SettlerRpcs = RpcGroup.make(
@@ -178,6 +183,21 @@ const settle = Effect.fnUntraced(function*(policy: SettlingPolicy, progress: Pro
   }))
 })
 
+const showLeading = Effect.fnUntraced(function*({ me, parameters }: SettlingPolicy, show: Show) {
+  const l1 = yield* L1
+  const { changes } = yield* RollupView
+  yield* changes.pipe(
+    Stream.mapEffect(Effect.fnUntraced(function*(seen) {
+      const rules = rulesOf(yield* parametersInOffice(l1, seen, parameters))
+      const facts = { ...rotaOf(seen), me, now: seen.block.timestamp, misses: seen.misses ?? [] }
+      return leadingOf(rules, facts, seen.tip.number)
+    })),
+    Stream.dropWhile((leading) => leading === undefined),
+    Stream.changes,
+    Stream.runForEach((leading) => show({ leading }))
+  )
+})
+
 export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRpcs>>()("lignum/Settler") {
   /** Client of the role through the transport, in this or another process. */
   static readonly layerRemote: Layer.Layer<Settler, never, RoleTransport> = connectRole("settler", SettlerRpcs, Settler)
@@ -201,6 +221,7 @@ export class Settler extends Context.Service<Settler, RoleShape<typeof SettlerRp
       yield* fibers.fork(settle(policy, progress, show))
       yield* fibers.fork(watchOffice)
       yield* fibers.fork(bookRuns(policy.parameters, tick))
+      yield* fibers.fork(showLeading(policy, show))
       const turns = new RedundancyTurns(policy.parameters, (redundancy) => show({ redundancy }))
       // L1 takes a redundant proof only from its holder.
       if ((options.redundancy ?? true) && l1.sender === l1.account) yield* fibers.fork(turns.run(tick))

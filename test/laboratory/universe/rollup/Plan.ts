@@ -90,6 +90,8 @@ export const RollupPlan = Schema.Struct({
   sharedAccount: Schema.Boolean,
   /** Whether the posters keep a settlement fund (RW-11). */
   market: Schema.Boolean,
+  /** With `market`, whether provers book runs (ST-12). */
+  ledRuns: Schema.optionalKey(Schema.Boolean),
   /** Whether the provers raise the price, so that headers depend on L1 (FM-3). */
   flags: Schema.Boolean,
   /** Whether a governor decides. Otherwise the validators do (CP-5). */

@@ -166,6 +166,10 @@ export const rollupPlanOf = (seed: number): RollupPlan => {
       .filter((fault) => !isRepeat(fault) && !isUnopposedLie(fault, faults, providers))
       .sort((one, other) => one.at - other.at)
   }
-  const changed = { ...plan, faults: [...plan.faults, ...randomChanges(seed, plan)].sort((one, other) => one.at - other.at) }
+  const changed = {
+    ...plan,
+    ...plan.market && seededRandom("led", seed).chance(1, 2) && { ledRuns: true },
+    faults: [...plan.faults, ...randomChanges(seed, plan)].sort((one, other) => one.at - other.at)
+  }
   return { ...changed, ...randomTraffic(seed, changed), ...unpostedCut(seed, plan) }
 }

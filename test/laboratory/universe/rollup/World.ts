@@ -67,11 +67,12 @@ const mistakes = {
 }
 
 const joinFileOf = (plan: RollupPlan, start, given?: ProtocolParameters) => {
-  const { checkpointInterval, closeOnPause, market, realDelays } = plan
+  const { checkpointInterval, closeOnPause, ledRuns, market, realDelays } = plan
   // As `deploy` sets them.
   const patience = closeOnPause && market ? patienceFor(checkpointInterval, 1_000 * blockTime) : undefined
   const refund = patience && { updateInterval: patience / 1_000, signalIdle: patience / 1_000 + 120 }
-  const usual = parametersOf({ blocksPerUpdate: checkpointInterval, ...market && { market: { assignedBlocks: false, ...refund } } })
+  const rules = { assignedBlocks: false, ...refund, ...ledRuns && { leadTime: 48 } }
+  const usual = parametersOf({ blocksPerUpdate: checkpointInterval, ...market && { market: rules } })
   const parameters = given ?? (realDelays ? defaultParameters : new ProtocolParameters({ ...usual, proofDeadline, successionDelay }))
   const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
   const price = new PriceRule({ ...usualRule(20n * 10n ** 9n, blockGas, pace, false), demand: false })

@@ -1,0 +1,197 @@
+/** Whole nodes in a rollup with led runs. */
+import { assert, describe } from "@effect/vitest"
+import { Duration, Effect, Layer, Ref, Result } from "effect"
+import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
+import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { step } from "../../../src/domain/contracts/Settlement.ts"
+import { zeroAddress } from "../../../src/domain/Hash.ts"
+import { layerNetwork, MemoryNetwork } from "../../../src/laboratory/MemoryGossip.ts"
+import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
+import { accounts, alarmsOf, begunBy, domain, paidBlocks, proofs, settledTo, startSharing, tip } from "./sharingNodes.ts"
+import { pass, virtual } from "./virtual.ts"
+import { activityOf, deedsOf, minute, said, until, worldOf } from "./world.ts"
+
+const inWorld = ({ blockTime = 10, lead = 4 * minute, length, provers = 2, run, ...more }) => {
+  const market = { ...noMarketRules, updateBlocks: run, leadTime: lead, ...more }
+  const parameters = new ProtocolParameters({ ...defaultParameters, market })
+  const ledger = { blockTime: Duration.seconds(blockTime), checkpointInterval: 2, length, demand: () => 8_000n }
+  const world = worldOf("led", { parameters, provers: accounts.slice(0, provers), ledger, chain: { emptyBlocks: Duration.seconds(10) } })
+  return Effect.provide(Layer.merge(world, layerNetwork()))
+}
+
+const updates = Effect.map(said("StateUpdated"), (all) => all.map(({ submitter, to }) => [accounts.indexOf(submitter), to.number]))
+const line = ModelChain.use(({ head }) => Effect.map(head, ({ state }) => (state.office.bookings ?? []).map(({ leader }) => accounts.indexOf(leader))))
+const bookingsBy = ({ account }) => Effect.map(deedsOf(account), (deeds) => deeds.filter((deed) => deed.startsWith("book")))
+const lineIs = (...leaders) => until(`the line is ${leaders}`, Effect.map(line, (found) => `${found}` === `${leaders}`))
+const merging = { proofs: { ...proofs, mergeTime: Duration.seconds(1) } }
+
+/** Gives the first runs to these provers, as they would have them later on. The next in the line is a leader's deputy. */
+const bookFirstRuns = (...leaders) =>
+  ModelChain.use(({ amend }) =>
+    amend((state) => {
+      const size = state.parameters.market.updateBlocks
+      const bookings = leaders.map((i, place) => {
+        const deputy = leaders.length > 1 ? accounts[leaders[(place + 1) % leaders.length]] : null
+        return { leader: accounts[i], deputy, lastBlock: size * (place + 1), isEarned: true }
+      })
+      const effects = bookings.map((booking) => ({ _tag: "RunBooked", ...booking, deputy: booking.deputy ?? zeroAddress }))
+      return { state: { ...state, office: { ...state.office, bookings } }, effects }
+    })
+  )
+
+const upgradeTo = (rules) =>
+  ModelChain.use(({ amend }) =>
+    amend((state, at) => {
+      const named = { stateUpdate: domain.stateUpdate, systems: state.systems, rules, dueAt: at }
+      return Result.getOrThrow(step({ ...state, office: { ...state.office, named } }, { _tag: "InstallSuccessor", sender: accounts[2], at }))
+    })
+  )
+
+describe("ST-12, OC-6: leaders and their helpers", () => {
+  virtual("each leader proves, merges and settles its runs, across a restart, and no block is proven twice", () =>
+    Effect.gen(function*() {
+      yield* bookFirstRuns(0, 1)
+      const nodes = yield* Effect.forEach([0, 1, 2], (i) => startSharing(i, { blocksPerUpdate: 6 }, merging))
+      yield* pass(95)
+      assert.include(yield* activityOf(nodes[0]), { _tag: "AnotherProversRun", leader: accounts[1], last: 12 })
+      yield* Effect.andThen(nodes[1].stop, nodes[1].start)
+      yield* settledTo(18)
+      assert.deepStrictEqual(yield* updates, [[0, 6], [1, 12], [0, 18]])
+      assert.deepStrictEqual([yield* paidBlocks(nodes[1]), yield* begunBy(nodes[2])], [[7, 8, 9, 10, 11, 12], []])
+      assert.deepStrictEqual([yield* Effect.forEach(nodes, alarmsOf), yield* Effect.forEach(nodes, bookingsBy)], [[[], [], []], [[], [], []]])
+    }).pipe(inWorld({ run: 6, length: 18 })))
+
+  virtual("a slow leader pays its deputy for every proof", () =>
+    Effect.gen(function*() {
+      yield* bookFirstRuns(0, 1, 2)
+      const slow = { proofs: { ...merging.proofs, blockTime: () => Duration.seconds(24), capacity: 1 } }
+      const leader = yield* startSharing(0, { blocksPerUpdate: 16 }, slow)
+      const deputy = yield* startSharing(1, { blocksPerUpdate: 16 }, { proofs: { ...slow.proofs, capacity: 2 } })
+      const faster = yield* startSharing(2, { blocksPerUpdate: 16 }, merging)
+      yield* settledTo(16)
+      assert.deepStrictEqual(yield* updates, [[0, 16]])
+      assert.isAtLeast((yield* paidBlocks(leader)).length, 5)
+      assert.isAtLeast((yield* paidBlocks(deputy)).length, 5)
+      assert.isEmpty(yield* begunBy(faster))
+      assert.includeMembers([...yield* paidBlocks(deputy), ...yield* Ref.get(deputy.prover.interrupted)], yield* begunBy(deputy))
+    }).pipe(inWorld({ run: 16, length: 16, lead: 5 * minute, provers: 3 })))
+
+  virtual("a leader makes its redundant proof after its own run, so that it needs no help", () =>
+    Effect.gen(function*() {
+      yield* bookFirstRuns(0, 1)
+      const tight = { proofs: { blockTime: () => Duration.seconds(8), capacity: 1 } }
+      yield* startSharing(0, { blocksPerUpdate: 6 }, tight)
+      const holder = yield* startSharing(1, { blocksPerUpdate: 6, redundancy: true }, tight)
+      yield* Ref.set((yield* ModelChain).gasPrice, 10n)
+      yield* pass(4 * minute)
+      assert.deepStrictEqual((yield* begunBy(holder)).slice(0, 6), [7, 8, 9, 10, 11, 12])
+      assert.deepStrictEqual(yield* deedsOf(holder.account), ["update to 12", "redundant to 6"])
+    }).pipe(inWorld({ run: 6, length: 12 })))
+
+  virtual("nodes that cannot hear each other stop proving for each other, and settle on time", () =>
+    Effect.gen(function*() {
+      yield* bookFirstRuns(0, 1)
+      yield* (yield* MemoryNetwork).connect(() => false)
+      const nodes = yield* Effect.forEach([0, 1], (i) => startSharing(i, { blocksPerUpdate: 12 }))
+      yield* settledTo(36)
+      assert.deepStrictEqual(yield* updates, [[0, 12], [1, 24], [0, 36]])
+      assert.strictEqual(Math.max(...yield* begunBy(nodes[1])), 24)
+      assert.include(yield* alarmsOf(nodes[1]), "LeaderShunned")
+    }).pipe(inWorld({ run: 12, length: 36 })))
+
+  virtual("a dead leader's deputy earns its run, although its proof for L1 takes longer than its time", () =>
+    Effect.gen(function*() {
+      yield* bookFirstRuns(0, 1, 2)
+      const slowWrap = { proofs: { ...merging.proofs, submissionTime: Duration.minutes(4), usualTimes: { submission: 240_000 } } }
+      const [deputy, other] = yield* Effect.forEach([1, 2], (i) => startSharing(i, { blocksPerUpdate: 4 }, slowWrap))
+      yield* settledTo(4)
+      const [{ time }] = yield* said("StateUpdated")
+      const [, registered] = yield* said("CheckpointRegistered")
+      assert.closeTo(time - registered.time, 24 * minute + 30, 30)
+      assert.deepStrictEqual([yield* paidBlocks(deputy), yield* begunBy(other), yield* alarmsOf(deputy)], [[1, 2, 3, 4], [], []])
+      assert.deepStrictEqual([yield* updates, yield* line], [[[1, 4]], [1, 2]])
+    }).pipe(inWorld({ run: 4, length: 4, blockTime: 60, lead: 24 * minute, provers: 3 })))
+})
+
+describe("ST-12, OC-7: bookings", () => {
+  virtual("a node books once, and again after a pause in which it has missed a run", () =>
+    Effect.gen(function*() {
+      const first = yield* startSharing(0, { blocksPerUpdate: 4 })
+      yield* lineIs(0)
+      const second = yield* startSharing(1, { blocksPerUpdate: 4 })
+      yield* lineIs(0, 1)
+      yield* Effect.andThen(first.stop, first.start)
+      yield* settledTo(12)
+      yield* second.stop
+      yield* settledTo(32)
+      assert.deepStrictEqual((yield* updates).slice(1, 8), [[0, 8], [1, 12], [0, 16], [0, 20], [0, 24], [0, 28], [0, 32]])
+      assert.deepStrictEqual(yield* line, [0])
+      yield* second.start
+      yield* until("it settles a run again", Effect.map(updates, (all) => all.slice(8).some(([by]) => by === 1)), { every: "5 seconds" })
+      assert.deepStrictEqual([yield* bookingsBy(first), yield* bookingsBy(second)], [["book"], ["book", "book"]])
+      assert.deepStrictEqual(yield* Effect.forEach([first, second], alarmsOf), [[], []])
+    }).pipe(inWorld({ run: 4, length: 60, lead: 80 })))
+
+  virtual("a node that misses two runs in a row rests, also across a restart, and then books again", () =>
+    Effect.gen(function*() {
+      yield* startSharing(0, { blocksPerUpdate: 4 })
+      const stuck = yield* startSharing(1, { blocksPerUpdate: 4 }, { proofs: { ...proofs, submissionTime: Duration.hours(1) } })
+      const own = Effect.map(said("RunBooked"), (all) => all.filter(({ booking }) => booking.leader === stuck.account))
+      yield* until("it has booked twice", Effect.map(own, (all) => all.length === 2))
+      yield* settledTo((yield* own)[1].booking.lastBlock)
+      const missed = (yield* said("StateUpdated")).at(-1).time
+      yield* Effect.andThen(stuck.stop, stuck.start)
+      yield* until("it has booked again", Effect.map(own, (all) => all.length === 3), { every: "5 seconds" })
+      assert.closeTo((yield* own)[2].time - missed, 4 * 60 + 10, 10)
+    }).pipe(inWorld({ run: 4, length: 40, lead: 60 })))
+
+  virtual("a booking that a reorganisation removes is sent again, and paid once", () =>
+    Effect.gen(function*() {
+      const node = yield* startSharing(0, { blocksPerUpdate: 4 })
+      yield* lineIs(0)
+      yield* pass(15)
+      const chain = yield* ModelChain
+      const { number } = yield* chain.head
+      yield* chain.reorg(number + 1 - (yield* said("RunBooked"))[0].at.block, ({ transaction }) => transaction.call.kind !== "book")
+      assert.isEmpty(yield* line)
+      yield* lineIs(0)
+      yield* pass(minute)
+      assert.deepStrictEqual([yield* bookingsBy(node), yield* alarmsOf(node)], [["book"], []])
+    }).pipe(inWorld({ run: 4, length: 2, blockTime: 600 })))
+
+  virtual("a node books only when gas is within its limit", () =>
+    Effect.gen(function*() {
+      const { gasPrice } = yield* ModelChain
+      const usual = yield* Ref.getAndSet(gasPrice, 10n ** 15n)
+      yield* pass(15)
+      const node = yield* startSharing(0, { blocksPerUpdate: 4 })
+      yield* pass(2 * minute)
+      assert.isEmpty(yield* deedsOf(node.account))
+      yield* Ref.set(gasPrice, usual)
+      yield* pass(minute)
+      assert.deepStrictEqual(yield* line, [0])
+    }).pipe(inWorld({ run: 4, length: 2, blockTime: 600 })))
+
+  virtual("running nodes book after an upgrade that switches led runs on", () =>
+    Effect.gen(function*() {
+      const nodes = yield* Effect.forEach([0, 1], (i) => startSharing(i, { blocksPerUpdate: 6 }, merging))
+      yield* settledTo(4)
+      yield* upgradeTo({ leadTime: 4 * minute })
+      yield* settledTo(24)
+      const [[second], [third]] = (yield* updates).slice(-2)
+      assert.notStrictEqual(second, third)
+      assert.includeMembers(yield* paidBlocks(nodes[third]), [19, 20, 21, 22, 23, 24])
+    }).pipe(inWorld({ run: 6, length: 24, lead: 0 })))
+
+  virtual("nodes keep to the rotation of an earlier state update, and book after its upgrade", () =>
+    Effect.gen(function*() {
+      const nodes = yield* Effect.forEach([0, 1], (i) => startSharing(i, { blocksPerUpdate: 4 }))
+      yield* settledTo(12)
+      assert.deepStrictEqual([yield* updates, yield* tip, yield* paidBlocks(nodes[1])], [[[0, 4], [1, 8], [0, 12]], 12, [5, 6, 7, 8]])
+      assert.deepStrictEqual(yield* Effect.forEach(nodes, bookingsBy), [[], []])
+      yield* upgradeTo({ rotates: false })
+      yield* settledTo(24)
+      assert.deepStrictEqual(yield* Effect.forEach(nodes, bookingsBy), [["book"], ["book"]])
+      assert.sameMembers((yield* updates).slice(-2).map(([by]) => by), [0, 1])
+    }).pipe(inWorld({ run: 4, length: 24, rotates: true })))
+})
