@@ -23,7 +23,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The prover leads runs, but has not named the node's key as its sender. Its runs wait, and go to others."
+          summary: "The rollup has led runs, and the prover has not named the node's key as its sender. So the node can neither book nor lead a run."
           description: "From the registered account, call `nameSender` on the contract `StateUpdate`, with the key's address."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarningsElsewhere

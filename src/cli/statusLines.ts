@@ -10,6 +10,7 @@ import { heightText, kindText, unitFor } from "../domain/BatchWords.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
 import { asFarAsKnown, hostText, lacksDatabase, lacksL1, lacksLedger, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
 import { type Profit, totalGas } from "../domain/outbox/Profit.ts"
+import { leadingLines } from "./leadingLines.ts"
 import { moment } from "./output.ts"
 import { countWorkers } from "../prover/api/Workers.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
@@ -118,6 +119,7 @@ export const statusLines = (reported: NodeState, now: number, columns: number): 
     ...chainLines(state, columns),
     ...provingLines(state, now),
     ...settlingLines(state),
+    ...leadingLines(state.settling?.leading, state.node.account, unitFor(state.chain?.settledHeight)),
     ...moneyLines(state),
     ...section("peers", peers === null ? unknown : [explainPeers(peers)]),
     ...section("roles", [roles.map(childMark).join("  ")])

@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from "node:util"
 import { shareChecksOf } from "../../src/cli/check/ShareCheck.ts"
 import { statusLines } from "../../src/cli/statusLines.ts"
 import { openBook } from "../../src/domain/outbox/Profit.ts"
+import { leadingOf } from "../../src/domain/settling/Leading.ts"
 import { sections } from "../../src/prover/api/sections.ts"
 import { startingState, state } from "../prover/api/states.ts"
 
@@ -24,6 +25,23 @@ describe("lignum status", () => {
     assert.include(textOf(slow, 100_000, 200), "cpu seems 8.5 times as slow as the fastest host")
     assert.match(Effect.runSync(shareChecksOf(slow)[0].caution).problem, told)
     assert.isEmpty(shareChecksOf(state))
+  })
+
+  it("OC-7: says who leads next, who has missed a run, and when this node books again", () => {
+    const [me, other] = [state.node.account, `0x${"77".repeat(20)}`]
+    const textWith = (facts, rules = {}) => {
+      const all = { me, now: 60n, assignment: { order: [other, me], among: 2 }, bookings: [], misses: [], ...facts }
+      const leading = leadingOf({ leadTime: 1_440, updateBlocks: 8, ...rules }, all, 4)
+      return textOf({ ...state, settling: { ...state.settling, leading } }, 100_000, 120)
+    }
+    const bookings = [{ leader: other, deputy: null, lastBlock: 16 }, { leader: me, deputy: other, lastBlock: 24 }]
+    const misses = [{ prover: me, runs: 2, lastBlock: 4, at: 0n }]
+    assert.match(textWith({ bookings }), /^runs +0x7+ leads the run up to block 16\n +this node has booked the run up to block 24$/m)
+    assert.match(textWith({ bookings: bookings.slice(1) }), /this node leads the run up to block 24\n +its deputy is 0x7+/)
+    assert.match(textWith({ misses }), /any may settle\n.*books again at .*01:36.*\n +this node has missed 2 runs/)
+    assert.include(textWith({ misses, now: 5_760n }), "this node has no booking")
+    assert.match(textWith({}, { rotates: true }), /0x7+ leads the run up to block 8\nprofit/)
+    assert.notMatch(textWith({}, { leadTime: 0 }), /^runs/m)
   })
 
   it("first says whether the node is well, or what its operator must do", () => {

@@ -97,7 +97,9 @@ describe("what follows from the highest base fee", () => {
     [{ ledRuns: true }, { checkpointInterval: 320 }, /a multiple of `checkpointInterval`/],
     [{ ledRuns: true, leadTime: "5 minutes" }, {}, /above 16 min/],
     [{ ledRuns: true, leadTime: "40 minutes" }, {}, /age bonus/],
-    [{ ledRuns: true, signalIdle: "20 minutes" }, {}, /flags count/]
+    [{ ledRuns: true, signalIdle: "20 minutes" }, {}, /flags count.*no upgrade changes/],
+    [{ ledRuns: true, signalIdle: "1460 seconds" }, {}, /^a deputy has only 15 s.*below `signalIdle`/],
+    [{ ledRuns: true, leadTime: "3 minutes" }, {}, /a deputy has only 22 s.*to 4 min/]
   ])("%j with %j gets the warning %s", async (section, fields, warning) => {
     expect(sharingWarnings(await termsOf({ ...fields, market: { ...market, ...section } })).join()).toMatch(warning)
   })
@@ -208,8 +210,8 @@ describe("a section that cannot be used", () => {
     const rotating = { ...booked.parameters.market, rotates: true, refunds: race.refunds }
     for (const rules of [booked.parameters.market, rotating]) {
       expect(changedGas({ file: booked, systems: [own] }, rules)).toBeUndefined()
-      const raised = { ...booked, market: { gas: { ...gas, update: 525_000 } } }
-      expect(changedGas({ file: raised, systems: [own] }, rules)).toMatch(/is 525000, and was 480000/)
+      const raised = { ...booked, market: { gas: { ...gas, update: 528_000 } } }
+      expect(changedGas({ file: raised, systems: [own] }, rules)).toMatch(/is 528000, and was 480000/)
     }
   })
 })

@@ -15,7 +15,7 @@ import type { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { assumedFacts, readSpeed, sourceWorkload } from "../../rollup/config/Workload.ts"
 import { forecastRollup } from "../../rollup/forecast/Forecast.ts"
 import { presentGasPrice } from "../../rollup/forecast/GasPrice.ts"
-import { sharingFacts } from "../../rollup/forecast/Sharing.ts"
+import { bondFacts, sharingFacts } from "../../rollup/forecast/Sharing.ts"
 import { priceForWorkers } from "../../rollup/forecast/WorkerPrice.ts"
 
 interface DraftPreview {
@@ -45,7 +45,7 @@ export const previewDraft = Effect.fnUntraced(function*(
   const speed = yield* readSpeed(keys)
   yield* applyMarket("these answers", draft, system)
   const terms = withExpectedRules(draft, system)
-  const { facts, sizing, warnings } = forecastRollup({
+  const { cost, facts, sizing, warnings } = forecastRollup({
     terms,
     account: draft.l1,
     hasSource: true,
@@ -53,8 +53,9 @@ export const previewDraft = Effect.fnUntraced(function*(
     gasPrice: yield* presentGasPrice(draft.l1),
     mindsGas: !isDevelopmentChain(draft.l1.chainId)
   })
+  const sharing = [...sharingFacts(rulesOf(terms.parameters)), ...bondFacts(terms.parameters, cost.proverFees)]
   return {
-    facts: [...facts, ...assumedFacts(speed), ...sharingFacts(rulesOf(terms.parameters))],
+    facts: [...facts, ...assumedFacts(speed), ...sharing],
     warnings: [...sizing?.warnings ?? [], ...warnings]
   }
 })

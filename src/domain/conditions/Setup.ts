@@ -127,9 +127,9 @@ export const setupConditions = {
   }),
   SenderNotNamed: kind({
     severity: "warning",
-    meaning: "The prover leads runs, but has not named the node's key as its sender. Its runs wait, and go to others.",
+    meaning: "The rollup has led runs, and the prover has not named the node's key as its sender. So the node can neither book nor lead a run.",
     facts: { account: Address, sender: Address, stateUpdate: Address },
-    message: ({ account, sender }) => `L1 refuses the updates of this node's key ${sender} while ${account} leads a run`,
+    message: ({ account, sender }) => `L1 does not let this node's key ${sender} book or lead a run for ${account}`,
     cure: ({ account, sender, stateUpdate }) => `From ${account}, call nameSender(${sender}) on ${stateUpdate}.`,
     usualCure: "From the registered account, call `nameSender` on the contract `StateUpdate`, with the key's address."
   }),

@@ -82,8 +82,11 @@ export interface GasTerms extends Pick<MarketRules, "assignedBlocks" | "rotates"
   readonly verifierGas?: { readonly update: number; readonly block?: number } | undefined
 }
 
-/** What the leader's next booking adds to an update (ST-12). A refund by `market.gas` on L1 is compared with it. */
-export const bookingGas = 45_000n
+/**
+ * What the leader's next booking adds to an update (ST-12), by `contracts/snapshots/Bookings.json`. A deployed refund
+ * that follows from `market.gas` is compared with it, so it must not change for a released revision.
+ */
+export const bookingGas = 48_000n
 
 export const bookingGasIn = ({ leadTime, ledRuns, rotates }: Partial<GasTerms> = {}): bigint => {
   return (ledRuns ?? leadTime) && !rotates ? bookingGas : 0n

@@ -12,6 +12,7 @@ import { Address, BlockHash, ProofId, TransactionHash } from "../../domain/Hash.
 import { Profit } from "../../domain/outbox/Profit.ts"
 import { WorkShare } from "../../domain/planning/WorkShare.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
+import { Leading } from "../../domain/settling/Leading.ts"
 import { ChildStatus } from "../../platform/process/Supervisor.ts"
 import { SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
 
@@ -124,6 +125,8 @@ export const SettlingSection = Schema.Struct({
   phaseEndsAt: Schema.NullOr(Time),
   /** The holder of the turn. */
   holder: Schema.NullOr(Address),
+  /** Only with led runs. They limit who may submit during a `race`. */
+  leading: Schema.optionalKey(Leading),
   /** This node's redundancy turn, or `null` if it has none. */
   redundancy: Schema.NullOr(Schema.Struct({ activity: Schema.String, endsAt: Schema.NullOr(Time) })),
   /** The pending transaction. */

@@ -92,7 +92,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
 
   settling: ({ settledHeight, settler }) => {
     if (settler === undefined) return undefined
-    const { activity, inFlight, redundancy, turn } = settler
+    const { activity, inFlight, leading, redundancy, turn } = settler
     const unit = unitFor(settledHeight)
     const phase = phaseOf(turn)
     const phaseEndsAt = milliseconds(turn?.endsAt ?? null)
@@ -104,6 +104,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       ...turn === null ? { isPhaseUnknown: true } : {},
       phaseEndsAt,
       holder: phase === "turn" ? turn?.holder ?? null : null,
+      ...leading && { leading },
       redundancy: redundancy && { activity: explainTurn(redundancy.activity, unit), endsAt: milliseconds(redundancy.closesAt) },
       sending: inFlight && { subject: inFlight.subject, transaction: inFlight.hash }
     }

@@ -64,7 +64,7 @@ export const MarketSection = Schema.Struct({
     defaulting(Schema.Boolean, false)
   ),
   ledRuns: field(
-    "Whether L1 names a leader for each run of blocks, which may settle the run first. Default: false",
+    "Whether provers book runs of blocks, each of which its leader may settle first. Default: false",
     Schema.optionalKey(Schema.Boolean)
   ),
   leadTime: field(

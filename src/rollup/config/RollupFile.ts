@@ -107,7 +107,7 @@ const Parameters = Schema.Struct({
     "Gas for each block that its pot refunds to the update's sender. 0 with a `market`",
     defaulting(fields.submissionGas, defaultParameters.submissionGas)
   ),
-  bond: field("What a prover deposits to get turns", defaulting(money(fields.bond), defaultParameters.bond)),
+  bond: field("What a prover deposits to get turns, and to book led runs", defaulting(money(fields.bond), defaultParameters.bond)),
   minUpdates: field(
     "Updates that a prover must have been paid for before it may flag",
     defaulting(fields.minUpdates, defaultParameters.minUpdates)

@@ -25,6 +25,7 @@ import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
 import { findCreations } from "../deploy/CreationCheck.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
+import { describeLead, readDeputyTime } from "./LeadChange.ts"
 import { describeInheritance, describeNewestOpen, disownsBlocks } from "./OpenBlocks.ts"
 import { type DecisionOf, type DecisionRefused, refuse } from "./Proposal.ts"
 import type { Registry } from "./Progress.ts"
@@ -119,8 +120,8 @@ const parameterText = (
 const describeRules = async (subject: Subject, systems: number): Promise<Lines> => {
   const read = (stateUpdate: Address) => rulesInOffice(subject.client, { ...subject.deployment, stateUpdate })
   const [before, after] = await Promise.all([read(subject.registry.inOffice), read(subject.contract)])
-  const [led, leads] = [before, after].map(({ leadTime }) => leadTime ? spanOf(leadTime) : "none (an open race)")
-  const changes = led === leads ? [] : [`The lead time changes from ${led} to ${leads}.`]
+  const deputyTime = await readDeputyTime(subject.client, subject.contract, after)
+  const changes = [...describeLead(before, after, deputyTime)]
   for (let id = 1; id <= systems && hasFund({ market: after }); id++) {
     const [was, is] = [before, after].map((rules) => explainRefund(refundFigures(rules, id)))
     if (was !== is) changes.push(`The refund for proof system ${id} changes`, `  from ${was}`, `  to ${is}.`)
@@ -143,9 +144,14 @@ const describeParameters = async (subject: Subject, systems: number): Promise<Li
   return changes.length === 0 ? ["No parameter changes."] : changes
 }
 
-/** The code of lignum's state update in a creation. A proposal of version 0.4.0 has the fourth revision. */
+/** The code of lignum's state update in a creation. Version 0.4.0 proposes the fourth revision, and 0.5.0 the fifth. */
 const upgradeCodeIn = ({ contracts: { StateUpdate: { bytecode } } }: ContractBuild, data: Hex): Hex | undefined => {
   return data.startsWith(bytecode) ? bytecode : earlierCreation("StateUpdate", data, 4)
+}
+
+const versionOf = (build: ContractBuild, bytecode: Hex): string => {
+  if (bytecode === build.contracts.StateUpdate.bytecode) return "this version"
+  return earlierCreation("StateUpdate", bytecode, 5) ? "version 0.5.0" : "version 0.4.0, which has no early revert"
 }
 
 const decodeUpgrade = (bytecode: Hex, data: Hex) => {
@@ -217,7 +223,6 @@ const describeUpgrade = Effect.fnUntraced(function*(
   data: Hex
 ): Effect.fn.Return<Lines, ReviewFailed> {
   const { resumeAt, vault, verifiers } = yield* onL1Step(step, async () => decodeUpgrade(bytecode, data))
-  const version = bytecode === build.contracts.StateUpdate.bytecode ? "this version" : "version 0.4.0, which has no early revert"
   // The constructor has checked that both registries belong to this vault.
   if (vault !== subject.deployment.vault) return yield* refuse(`the successor was deployed for another vault, ${vault}`)
   const systems = yield* onL1Step(step, () => {
@@ -225,7 +230,7 @@ const describeUpgrade = Effect.fnUntraced(function*(
   })
   return [
     `UPGRADE: ${subject.contract} replaces the contract StateUpdate ${subject.registry.inOffice}.`,
-    `It was created from lignum's own code, of ${version}. The money stays in the vault.`,
+    `It was created from lignum's own code, of ${versionOf(build, bytecode)}. The money stays in the vault.`,
     ...resumeAt === undefined
       ? ["It continues from the last settled block, and skips no proof.", yield* describeInheritance(subject, build)]
       : yield* describeResume(subject, resumeAt),

@@ -3,7 +3,10 @@
  */
 import { Effect, FileSystem } from "effect"
 import { join } from "node:path"
+import { decodeDeployData, encodeAbiParameters, getContractAddress } from "viem"
+import { stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import { compilerVersion, type ContractSource, sourcesOfBuild } from "../../chains/l1/contracts/ContractBuild.ts"
+import { toAddress } from "../../domain/Hash.ts"
 import { writeJson } from "../../platform/config/ConfigurationFile.ts"
 import type { Creation } from "../creation/ContractCreation.ts"
 import type { DeployOptions } from "../creation/Deploy.ts"
@@ -18,6 +21,31 @@ export const sourcesOf = ({ contracts, verifiers }: Pick<DeployOptions, "contrac
   return Effect.zipWith(sourcesOfBuild(contracts), ofVerifiers, (own, others) => [...own, ...others])
 }
 
+interface Verifiable extends Omit<ContractSource, "bytecode"> {
+  readonly address: CreatedContract["address"]
+  readonly constructorArguments: string
+}
+
+/** The contract that the constructor of a state update with led runs creates. It has the same compiler settings. */
+function* bookingsOf({ address, data }: CreatedContract, { bytecode, input, name }: ContractSource): Generator<Verifiable> {
+  if (name !== "StateUpdate") return
+  const [, , provers, , , parameters, { leadTime }] = decodeDeployData({ abi: stateUpdateAbi, bytecode, data }).args
+  if (leadTime === 0) return
+  const [, , proversType, , , parametersType] = stateUpdateAbi.find((each) => each.type === "constructor")!.inputs
+  const marketType = parametersType.components.find((each) => each.name === "market")!
+  const types = [proversType, { type: "uint32" }, parametersType, marketType] as const
+  const file = "contracts/src/Bookings.sol"
+  const json = JSON.parse(input) as { readonly settings: object }
+  const outputSelection = { [file]: { Bookings: ["abi", "evm.bytecode.object"] } }
+  yield {
+    file,
+    name: "Bookings",
+    input: JSON.stringify({ ...json, settings: { ...json.settings, outputSelection } }),
+    address: toAddress(getContractAddress({ from: address, nonce: 1n })),
+    constructorArguments: encodeAbiParameters(types, [provers, leadTime, parameters, parameters.market]).slice(2)
+  }
+}
+
 /** A source counts only if it gives the code that was sent. The contracts exist by now, so a failure only warns. */
 export const writeExplorerFiles = Effect.fnUntraced(
   function*(
@@ -28,21 +56,25 @@ export const writeExplorerFiles = Effect.fnUntraced(
   ): Effect.fn.Return<void, Error, FileSystem.FileSystem> {
     const fs = yield* FileSystem.FileSystem
     const known = yield* sources
-    for (const { address, data, name } of contracts) {
+    for (const contract of contracts) {
+      const { address, data, name } = contract
       const source = known.find(({ bytecode }) => data.startsWith(bytecode))
       if (source === undefined) {
         yield* Effect.logInfo(`${name} gets no files for explorers, because its key folder has no source for its code`)
         continue
       }
-      const place = join(folder, `${source.name}-${address}`)
-      yield* writeJson(join(place, "contract.json"), {
-        chainId,
-        address,
-        contractName: `${source.file}:${source.name}`,
-        compilerVersion,
-        constructorArguments: data.slice(source.bytecode.length)
-      })
-      yield* fs.writeFileString(join(place, "input.json"), source.input)
+      const created = { ...source, address, constructorArguments: data.slice(source.bytecode.length) }
+      for (const each of [created, ...bookingsOf(contract, source)]) {
+        const place = join(folder, `${each.name}-${each.address}`)
+        yield* writeJson(join(place, "contract.json"), {
+          chainId,
+          address: each.address,
+          contractName: `${each.file}:${each.name}`,
+          compilerVersion,
+          constructorArguments: each.constructorArguments
+        })
+        yield* fs.writeFileString(join(place, "input.json"), each.input)
+      }
     }
     yield* Effect.logInfo(`${folder} has the files with which an explorer verifies the contracts`)
   },

@@ -3,6 +3,7 @@
  */
 import { Duration } from "effect"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
+import { deputyTimeOf } from "../../domain/contracts/Lead.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import type { Fact } from "../config/Fact.ts"
@@ -47,6 +48,9 @@ export function* summariseRefunds(
   }
 }
 
+/** In seconds. A deputy's update must get into one of the next two blocks of L1. */
+const leastDeputyTime = 30
+
 /** Why led runs would not work well (ST-12). Each run needs an update of its own. */
 export function* leadWarnings({ blockTime, checkpointInterval, parameters }: RollupTerms): Generator<string> {
   const { leadTime = 0, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
@@ -64,10 +68,18 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
     yield `the lead time can end before a run is complete: raise \`market.leadTime\` above ${inMinutes(updateInterval)}`
   }
   if (signalIdle > 0 && leadTime >= signalIdle) {
-    yield `a leader can make flags count by waiting: keep \`market.leadTime\` below ${inMinutes(signalIdle)}`
+    yield `a leader can make flags count by waiting: keep \`market.leadTime\` below ${inMinutes(signalIdle)}, ` +
+      "the rollup's `signalIdle`, which no upgrade changes"
   }
   if (leadTime >= parameters.targetLag) {
     yield "a leader earns the age bonus by waiting: keep `market.leadTime` below `parameters.targetLag`"
+  }
+  const deputyTime = deputyTimeOf(parameters)
+  if (deputyTime < leastDeputyTime) {
+    const cure = leadTime < 8 * leastDeputyTime
+      ? `raise \`market.leadTime\` to ${inMinutes(8 * leastDeputyTime)}`
+      : "keep `market.leadTime` a minute or more below `signalIdle` and `parameters.targetLag`"
+    yield `a deputy has only ${deputyTime} s, so the run of a late leader is a race that rewards withholding: ${cure}`
   }
 }
 

@@ -19,6 +19,7 @@ import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
 import { sizesOf, wishesOf } from "../config/Workload.ts"
 import { costFacts } from "./CostFacts.ts"
 import { limitFacts, limitsOn, limitWarnings } from "./DailyLimits.ts"
+import { absenceFacts } from "./Sharing.ts"
 
 export interface Plan {
   /** With complete market rules. */
@@ -77,10 +78,11 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
   const limits = limitsOn({ ...account, ...terms.price })
   const assumed = { costTerms: costTermsOf(plan), gasPrice, load: loadOf(plan), isMeasured: sizing !== undefined }
   const costs = costFacts({ ...assumed, cost, hasSource, inSpike })
+  const waits = [...sizing?.facts ?? [], ...absenceFacts(terms.parameters, sizing?.usual.wait)]
   return {
     cost,
     sizing,
-    facts: [...sizing?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike)],
+    facts: [...waits, ...costs, ...limitFacts(limits, cost, inSpike)],
     warnings: limitWarnings(limits, cost)
   }
 }

@@ -3,6 +3,7 @@
  */
 import { ether, gwei, shortAmount } from "../../domain/AmountText.ts"
 import { heightText, type Unit, unitFor } from "../../domain/BatchWords.ts"
+import { countOf } from "../../domain/CountText.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { ProverRecord, Runway, Status, Summary } from "./Status.ts"
 
@@ -139,8 +140,26 @@ export const moneyFigures = (summary: Summary): ReadonlyArray<Figure> => {
   ]
 }
 
-/** Who decides, and who should lead and does not. */
-export function* roleFigures({ absentLeaders, governance }: Summary): Generator<Figure> {
+const shownMisses = 6
+
+function* bookingFigures(summary: Summary, booked: NonNullable<Summary["bookedRuns"]>): Generator<Figure> {
+  const { count, missed, next } = booked
+  const { one } = unitIn(summary)
+  if (next === null) yield { name: "next leader", value: "none", note: "no prover has booked a run, so any may settle" }
+  else {
+    const value = `to ${one} ${next.lastBlock}`
+    yield { name: "next leader", value, note: `provers have booked ${countOf(count, "run")}`, address: next.leader }
+    if (next.deputy) yield { name: "its deputy", value, note: "it may settle if the leader is late", address: next.deputy }
+  }
+  for (const { at, lastBlock, prover, runs } of missed.slice(-shownMisses)) {
+    const note = `another prover settled ${one} ${lastBlock} for it, ${ago(summary, at)}`
+    yield { name: "missed", value: countOf(runs, "run"), note, address: prover }
+  }
+}
+
+/** Who decides, who leads, and who should lead and does not. */
+export function* roleFigures(summary: Summary): Generator<Figure> {
+  const { absentLeaders, bookedRuns, governance } = summary
   const { governor, pendingGovernor, quorum, validators } = governance
   const signers = `${quorum} of ${validators} validators`
   yield governor
@@ -149,6 +168,7 @@ export function* roleFigures({ absentLeaders, governance }: Summary): Generator<
   if (pendingGovernor) {
     yield { name: "next governor", value: "named", note: "it can take the role at any time", address: pendingGovernor }
   }
+  if (bookedRuns) return yield* bookingFigures(summary, bookedRuns)
   for (const address of absentLeaders) {
     yield { name: "leader", value: "absent", note: "its runs are late; ask it to restart its node, or to leave", address }
   }

@@ -1,5 +1,6 @@
 /**
- * Gathers from L1 what a summary needs: five requests for a new block, and one more for a new checkpoint.
+ * Gathers from L1 what a summary needs: five requests for a new block, or six with booked runs, and one more for a new
+ * checkpoint.
  */
 import { Clock, Effect, Option, Schema } from "effect"
 import type { PublicClient } from "viem"

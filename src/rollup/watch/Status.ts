@@ -2,8 +2,10 @@
  * What `lignum watch --json` prints, and `/status` answers. Times and durations are in milliseconds, and `null` means
  * unknown or none. The names of all amounts end in `Wei`: JSON has them as decimal strings, and the page finds them so.
  */
+import type { Booking } from "../../domain/contracts/Bookings.ts"
 import type { Revival } from "../../domain/contracts/Revival.ts"
 import type { Address } from "../../domain/Hash.ts"
+import type { MissedRun } from "../../domain/settling/Leading.ts"
 import type { ShownAlarm, Verdict } from "../../platform/monitor/Health.ts"
 
 export type Program = "watch" | "post" | "validator"
@@ -103,6 +105,14 @@ export interface Summary {
   readonly provers: ReadonlyArray<ProverRecord>
   /** Under led runs: the registered provers that leave their runs to others (ST-12). */
   readonly absentLeaders: ReadonlyArray<Address>
+  /** `null` unless provers book their runs (ST-12). */
+  readonly bookedRuns: {
+    readonly count: number
+    /** The first unsettled run that has a leader. Any run before it is an open race. */
+    readonly next: Booking | null
+    /** The registered provers that have missed their last run in the window. The newest comes last. */
+    readonly missed: ReadonlyArray<MissedRun>
+  } | null
   /** Without a governor, a quorum of the validators decides (CP-5). */
   readonly governance: {
     readonly governor: Address | null

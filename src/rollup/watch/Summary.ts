@@ -12,8 +12,9 @@ import { depositGas } from "../../domain/fees/FundDeposit.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { day } from "../../domain/SpanText.ts"
-import { absentLeadersIn } from "./AbsentLeaders.ts"
+import { absentAmong, absentLeadersIn } from "./AbsentLeaders.ts"
 import { backlogIn, type Events, lastTimeOf, leftoversIn, only, proversIn, timeOf, total } from "./Activity.ts"
+import { bookedRunsIn } from "./BookedRuns.ts"
 import { growthOf } from "./Growth.ts"
 import type { Payer } from "./Payer.ts"
 import { progressOf, type Told } from "./Progress.ts"
@@ -173,6 +174,7 @@ export const summarize = (reading: Reading, config: RollupConfig, told: Told): S
   const { fund, multiplier, reserve } = standing
   const [window, chain] = [windowOf(reading), liveChain(reading)]
   const settling = settlingOf(reading, chain, config)
+  const bookedRuns = bookedRunsIn(events, standing, rulesOf(parameters))
   return {
     l1,
     window,
@@ -181,7 +183,8 @@ export const summarize = (reading: Reading, config: RollupConfig, told: Told): S
     backlog: backlogIn(events, standing, window),
     registeredProvers: standing.proverCount,
     provers: proversIn(events, standing),
-    absentLeaders: absentLeadersIn(events, standing, rulesOf(parameters)),
+    absentLeaders: bookedRuns ? absentAmong(bookedRuns.missed) : absentLeadersIn(events, standing, rulesOf(parameters)),
+    bookedRuns,
     governance: governanceOf(standing),
     price: { paidWei: pricePaid(chain), floorWei: price.floor, multiplier: Number(multiplier) / Number(signalOne) },
     fund: hasFund(parameters) ? runway(fund, fundCostOf(events), window) : null,

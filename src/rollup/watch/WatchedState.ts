@@ -1,5 +1,5 @@
 /**
- * Reads where a rollup stands from the contracts' getters, in two requests.
+ * Reads where a rollup stands from the contracts' getters, in two requests, and a third for booked runs.
  *
  * `RollupView` needs either the ledger or all events since the deployment. A watcher matters most when the ledger is
  * down, and ordinary providers delete old events. The getters also know the deadlines of a successor.
@@ -7,7 +7,8 @@
 import { Record, Struct } from "effect"
 import type { PublicClient } from "viem"
 import { feeSignalAbi } from "../../chains/l1/contracts/abi.ts"
-import { gettersOf, proverGetters, readAt, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
+import { lineGetter, type LinePage, readAt, readOne } from "../../chains/l1/contracts/Getters.ts"
+import { gettersOf, proverGetters, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import type { Governance } from "../../chains/l1/contracts/Governance.ts"
 import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
 import type { Contracts } from "../../chains/l1/viem/Clients.ts"
@@ -47,6 +48,8 @@ export interface WatchedState extends Governance {
   readonly hasVerifier: boolean
   /** The first registered provers. */
   readonly provers: ReadonlyArray<Address>
+  /** The first booked runs. Undefined if the state update takes no bookings (ST-12). */
+  readonly line: LinePage | undefined
 }
 
 /** L1 limits the answer to one request to 24 kB. */
@@ -77,13 +80,17 @@ export const readWatchedState = async (
   })
   const update = stateUpdateGetters(lasting.stateUpdate)
   const length = Math.min(lasting.proverCount, mostProvers)
-  const { head, provers, tip, turn, verifiers, ...times } = await readAt(client, block, {
+  const { bookings, head, provers, tip, turn, verifiers, ...times } = await readAt(client, block, {
     ...Struct.pick(update, ["tip", "turn", "idleSince", "revertDueAt", "idleFallback", "turnLength", "proofDeadline"]),
+    bookings: update.bookings,
     head: registry.record(lasting.headId),
     verifiers: verifierIds.map(update.verifierOf),
     provers: Array.from({ length }, (_, place) => proverAt(place, lasting.proverCount))
   })
   const skipsProofsTo = successor === null ? undefined : await resumeOf(client, successor.contract)
+  const hasVerifier = times.idleSince !== 0n || verifiers.some((verifier) => verifier !== zeroAddress)
+  // A wind-down names the bookings of its predecessor.
+  const isBooked = hasVerifier && bookings !== zeroAddress
   return {
     ...lasting,
     ...Record.map(times, millis),
@@ -98,7 +105,8 @@ export const readWatchedState = async (
     tip: tip.number,
     tipHash: tip.hash,
     turn: { ...turn, endsAt: millis(turn.endsAt) },
-    hasVerifier: times.idleSince !== 0n || verifiers.some((verifier) => verifier !== zeroAddress),
-    provers
+    hasVerifier,
+    provers,
+    line: isBooked ? await readOne(client, block, lineGetter(bookings, 0, mostProvers)) : undefined
   }
 }

@@ -40,6 +40,7 @@ const phases = {
   unknown: ["Not known", "L1 has not said who may submit the next update.", ""],
   idle: ["Nothing to settle", "No checkpoint waits for an update.", ""],
   race: ["Open race", "Any prover may submit the next update.", "Without one, turns begin in"],
+  led: ["Led runs", "A run's leader may settle it first, and later any prover.", "Without an update, turns begin in"],
   turn: ["One prover's turn", "Only one prover may submit the next update.", "The turn ends in"]
 } as const
 
@@ -52,7 +53,8 @@ export const SettlingPanel = () => {
       </Panel>
     )
   const isKnown = knowsPhase(node.value!, now, chain.value?.waiting ?? 0)
-  const [name, meaning, end] = phases[isKnown ? now.phase : "unknown"]
+  const next = now.leading?.next
+  const [name, meaning, end] = phases[!isKnown ? "unknown" : next && now.phase === "race" ? "led" : now.phase]
   return (
     <Panel title="Settling">
       <p class="figure">{name}</p>
@@ -71,6 +73,14 @@ export const SettlingPanel = () => {
           <Prose text={withDevnetNames(now.activity, chainId.value)} />
           {now.until !== null && now.until !== now.phaseEndsAt && <Timer label="for at most" until={now.until} />}
         </dd>
+        {next && (
+          <>
+            <dt>Next leader</dt>
+            <dd>
+              <Prover address={next.leader} />
+            </dd>
+          </>
+        )}
         {now.sending !== null && (
           <>
             <dt>Sending</dt>

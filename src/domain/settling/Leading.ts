@@ -1,0 +1,59 @@
+/**
+ * What people see of led runs (ST-12): who leads next, who has missed a run, and where one prover stands.
+ */
+import { Schema } from "effect"
+import { Booking, bookingBy, endOfRun } from "../contracts/Bookings.ts"
+import { leadersOf, type Rota } from "../contracts/Lead.ts"
+import type { MarketRules } from "../contracts/MarketRules.ts"
+import type { Address } from "../Hash.ts"
+import { type BookingFacts, Miss, restsUntil } from "./Booking.ts"
+
+/** Times are L1's, in milliseconds since 1970. */
+export const MissedRun = Schema.Struct({ ...Miss.fields, at: Schema.Finite }).annotate({ identifier: "MissedRun" })
+export type MissedRun = typeof MissedRun.Type
+
+export const Leading = Schema.Struct({
+  /** The first unsettled run that has a leader. Any run before it is an open race. */
+  next: Schema.NullOr(Booking),
+  /** Whether the state update has no bookings yet. Then only `next` says anything. */
+  rotates: Schema.Boolean,
+  /** This prover's booking. */
+  own: Schema.NullOr(Booking),
+  /** The time until which this prover does not book, because it has missed its last runs. */
+  restsUntil: Schema.NullOr(Schema.Finite),
+  /** The registered provers that have missed their last run, as far as this node has seen. The newest comes last. */
+  missed: Schema.Array(MissedRun)
+}).annotate({ identifier: "Leading" })
+export type Leading = typeof Leading.Type
+
+const milliseconds = (seconds: bigint): number => 1_000 * Number(seconds)
+
+export const missedRunOf = (miss: Miss): MissedRun => ({ ...miss, at: milliseconds(miss.at) })
+
+/** The first unsettled run that has a leader. Provers that have left do not count. */
+export const nextLed = (rules: MarketRules, rota: Rota, tip: number): Booking | null => {
+  const ends = rules.rotates ? [endOfRun(tip + 1, rules.updateBlocks)] : rota.bookings.map((each) => each.lastBlock)
+  for (const lastBlock of ends) {
+    const [leader, deputy = null] = leadersOf(rules, rota, lastBlock)
+    if (leader !== undefined) return { leader, deputy, lastBlock }
+  }
+  return null
+}
+
+/** Undefined in an open race. */
+export const leadingOf = (rules: MarketRules, facts: BookingFacts, tip: number): Leading | undefined => {
+  const { assignment, bookings, me, misses, now } = facts
+  if (!rules.leadTime) return undefined
+  const isRegistered = (prover: Address): boolean => assignment.order.includes(prover)
+  const missed = misses.filter(({ prover }) => isRegistered(prover))
+  const own = isRegistered(me) ? bookingBy(bookings, me) : undefined
+  const miss = missed.find(({ prover }) => prover === me)
+  const restEnd = miss === undefined || own !== undefined ? now : restsUntil(miss, rules.leadTime)
+  return {
+    next: nextLed(rules, facts, tip),
+    rotates: rules.rotates === true,
+    own: own ?? null,
+    restsUntil: restEnd > now ? milliseconds(restEnd) : null,
+    missed: missed.map(missedRunOf)
+  }
+}
