@@ -179,3 +179,12 @@ test("bad input gets an error that names it", function*(rollup) {
   for (const [effect, message] of cases) assert.match(Cause.squash(yield* Effect.flip(Effect.sandbox(effect))).message, message)
   yield* rollup.startProver("bob")
 })
+
+test("OC-7: with led runs, a node's status shows its booking and the next leader", function*(rollup) {
+  const alice = yield* rollup.startProver("alice")
+  yield* rollup.makeBlocks(1)
+  yield* TestClock.adjust("2 minutes")
+  const { node, settling } = yield* alice.status
+  assert.strictEqual(settling.leading.own.leader, node.account)
+  assert.deepStrictEqual(settling.leading.next, settling.leading.own)
+}, { rollup: { market: { highestBaseFee: "100 gwei", ledRuns: true } } })
