@@ -24,7 +24,8 @@ import { restoreRollup, team } from "./storedRollup.ts"
 
 const revision = "d637153c"
 const [runBatches, week] = [16, 7 * 86_400 + 60]
-const within = "5 minutes"
+/** A released node that shuns a leader waits for the lead of 6 minutes by its own clock. */
+const within = "9 minutes"
 
 const succeeding = (...words) =>
   Effect.promise(async () => {
@@ -139,5 +140,5 @@ it.live.skipIf(!hasRevision(revision))(
       expect([yield* settleRuns(2), yield* line]).toEqual([[bob.address, bob.address], []])
       yield* expectSound(stage, fromBlock, runs * runBatches)
     }).pipe(Effect.provide([NodeServices.layer, Logger.layer([])])),
-  30 * 60_000
+  40 * 60_000
 )

@@ -10,7 +10,6 @@ import { Assignment } from "../../../domain/contracts/Assignment.ts"
 import { Booking } from "../../../domain/contracts/Bookings.ts"
 import { Address, TransactionHash } from "../../../domain/Hash.ts"
 import type { CertifiedBlock } from "../../../domain/planning/CheckedChain.ts"
-import { Miss } from "../../../domain/settling/Booking.ts"
 import { ifAssigned, ifLed, type SeenUpdate } from "../../../chains/l1/RollupState.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
@@ -98,9 +97,8 @@ export class L1View extends Schema.Class<L1View>("lignum/L1View")({
   assignment: Schema.optionalKey(Assignment),
   /** The provers that can lead their runs (ST-12). */
   leaders: Schema.optionalKey(Assignment),
-  /** The booked runs beyond the tip, and the provers that have missed their last one. */
+  /** The booked runs beyond the tip. */
   bookings: Schema.optionalKey(Schema.Array(Booking)),
-  misses: Schema.optionalKey(Schema.Array(Miss)),
   /** How many state updates there were before the one in office (ST-10). */
   predecessors: Schema.optionalKey(Schema.Int)
 }) {}
@@ -176,7 +174,6 @@ export class CheckpointWatcher extends Context.Service<CheckpointWatcher, RoleSh
               assignment: ifAssigned(rest),
               leaders: ifLed(rest),
               bookings: rest.bookings ?? [],
-              misses: rest.misses ?? [],
               predecessors: rest.predecessors
             }))
       })
