@@ -188,10 +188,6 @@ export const nextTime = (draft: Omit<Draft, "at">, last: bigint): { readonly at:
   if (revertAt > last && random.chance(4, 5)) return { at: revertAt + random.below(3n), kind: "RevertUnproven" }
   const { named } = draft.state.office
   if (named !== undefined && named.dueAt > last && random.chance(1, 4)) return { at: named.dueAt + random.below(3n), kind: "InstallSuccessor" }
-  const { deputy, endsAt = 0n } = leadOf({ ...draft, at: last }) ?? {}
-  if (deputy !== undefined && deputy.from > last && random.chance(1, 4)) {
-    return { at: pick(random, [deputy.from, endsAt]) - random.below(2n), kind: "SubmitUpdate" }
-  }
   const running = runningAt(draft.state.tip, last)
   if (running !== undefined && random.chance(3, 4)) return { at: last + random.below(running.endsAt - last + 1n), kind: "SubmitUpdate" }
   return weighted(random, [
@@ -211,4 +207,12 @@ export const nextTime = (draft: Omit<Draft, "at">, last: bigint): { readonly at:
     [jumps > 30 ? 1 : 0, () => ({ at: last + random.below(BigInt(parameters.proofDeadline * 2)) })],
     [jumps > 30 ? 1 : 0, () => ({ at: last + random.below(BigInt(parameters.reputationHalfLife) * (random.chance(1, 5) ? 120n : 4n)) })]
   ])()
+}
+
+/** When the next call of a busy led rollup comes: at once, or at the start or the end of the deputy's time. */
+export const nextLedTime = (draft: Omit<Draft, "at">, last: bigint): { readonly at: bigint; readonly kind?: Kind } => {
+  const { random } = draft
+  const { deputy, endsAt = 0n } = leadOf({ ...draft, at: last }) ?? {}
+  const time = pick(random, [deputy?.from ?? endsAt, endsAt]) - random.below(2n)
+  return time > last && random.chance(1, 5) ? { at: time, kind: "SubmitUpdate" } : { at: last + random.below(2n) }
 }

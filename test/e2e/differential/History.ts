@@ -15,7 +15,23 @@ import { generationOf } from "../../../src/domain/contracts/Registry.ts"
 import { rulesOf } from "../../../src/domain/contracts/MarketRules.ts"
 import { isRegistered } from "../../../src/domain/contracts/Provers.ts"
 import { type SeededRandom, seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
-import { accounts, anyone, blockAt, caller, type Draft, everybody, leadOf, nextTime, number, pick, refuses, totalsAt, weighted } from "./Draws.ts"
+import {
+  accounts,
+  anyone,
+  blockAt,
+  caller,
+  type Draft,
+  everybody,
+  leadOf,
+  nextLedTime,
+  nextTime,
+  number,
+  pick,
+  provable,
+  refuses,
+  totalsAt,
+  weighted
+} from "./Draws.ts"
 import { drawRedundancy, drawRevert, drawUpdate } from "./Updates.ts"
 
 /** A call, and what its certificate was made for: a dropped hand-over before it makes a good one bad. */
@@ -84,8 +100,13 @@ const early: ReadonlyArray<readonly [number, Kind]> = [
 
 const earlyCalls = 9
 
-/** With led runs, these come more often. A leader meets a deputy only after several of them. */
-const ledCalls: ReadonlyArray<Kind> = ["Book", "Book", "SubmitUpdate", "SubmitUpdate", "RegisterCheckpoint"]
+/** The call that keeps led runs going. A leader meets a deputy only after several of them. */
+const ledCall = (draft: Draft): Kind => {
+  const { office: { bookings = [] }, provers: { order } } = draft.state
+  if (order.length < 3) return "RegisterProver"
+  if (bookings.length < order.length - draft.random.integer(3)) return "Book"
+  return provable(draft).length === 0 ? "RegisterCheckpoint" : "SubmitUpdate"
+}
 
 const drawSigners = (random: SeededRandom, validators: number, epoch: bigint) => {
   const all = (1n << BigInt(validators)) - 1n
@@ -315,14 +336,15 @@ export interface Beginning {
 export const drawHistory = ({ at: begin, candidates, genesis, pairs, seed, state }: Beginning, length: number): ReadonlyArray<Scripted> => {
   const random = seededRandom("history", seed)
   let draft: Omit<Draft, "at"> = { random, jumps: pick(random, [6, 18, 45]), state, checkpoints: [genesis], floors: [], transitions: [], candidates }
+  const ledShare = rulesOf(state.parameters).leadTime ? pick(random, [3, 8, 9]) : 0
   let at = begin
   const history: Array<Scripted> = []
   while (history.length < length) {
-    const next = nextTime(draft, at)
+    const isLed = ledShare > random.integer(10)
+    const next = isLed ? nextLedTime(draft, at) : nextTime(draft, at)
     at = next.at
     const usual = weighted(random, history.length < earlyCalls ? early : history.length < length / 3 ? weights : lateWeights(draft.state))
-    const isLed = rulesOf(draft.state.parameters).leadTime !== undefined && history.length >= earlyCalls
-    const kind = isLed && random.chance(1, 3) ? pick(random, ledCalls) : usual
+    const kind = isLed ? ledCall({ ...draft, at }) : usual
     const scripted = draw({ ...draft, at }, next.kind !== undefined && random.chance(2, 3) ? next.kind : kind, pairs)
     if (scripted === undefined) continue
     history.push(scripted)

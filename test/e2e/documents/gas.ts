@@ -41,7 +41,8 @@ const marketUpdates = () => ({
   "the same, opening a redundancy turn": market("8 blocks, refunded, redundancy turn"),
   "with that turn, filled pots and a rollover": market("8 blocks, refunded, redundancy turn, filled pots, rollover"),
   "with that turn and assigned blocks": market("8 blocks, refunded, redundancy turn, assigned"),
-  "with all of these at once": market("8 blocks, every rule at once")
+  "with all of these at once": market("8 blocks, every rule at once"),
+  "what led runs add to an update": snapshot("Bookings")("8 blocks, led") - snapshot("Bookings")("8 blocks, open race")
 })
 
 const furtherBlocks = () => ({
@@ -52,6 +53,7 @@ const furtherBlocks = () => ({
 const provers = () => ({
   "register": snapshot("ProverRegistry")("register"),
   "leave": snapshot("ProverRegistry")("deregister"),
+  "book a run, for the first time": snapshot("Bookings")("first booking"),
   "claim": snapshot("RewardVault")("claim"),
   "flag": snapshot("FeeSignal")("flag"),
   "flag, if only late flags count": market("flag while blocks are late"),

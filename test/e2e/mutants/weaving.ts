@@ -48,7 +48,7 @@ export const mutantsOf = (file: string, source: string): ReadonlyArray<ContractM
     const to = match.index + head.length
     return mutant(to, `${name} without ${modifier}`, { kind: "modifier", from: to - modifier!.length, to })
   })
-  const unchecked = [...code.matchAll(/\brevert ((\w+)\([^;]*\));/g)].flatMap((match) => {
+  const unchecked = [...code.matchAll(/\brevert (?:\w+\.)?((\w+)\([^;]*\));/g)].flatMap((match) => {
     const [statement, call, error] = match
     const from = code.lastIndexOf("if (", match.index) + "if (".length
     const to = closingBracket(code, from)
