@@ -1,15 +1,16 @@
 /**
  * What a node must have done by the end of a run, beside settling: flagged, used its redundancy turns,
- * and claimed.
+ * booked a run, and claimed.
  */
 import { Context, Effect } from "effect"
 import type { L1Position } from "../../../src/chains/l1/Events.ts"
 import { sumOf } from "../../../src/domain/Amount.ts"
 import { observe } from "../../../src/domain/contracts/Settlement.ts"
+import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
 import { AuditorOptions } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
 import { eventsIn } from "./ChainChecks.ts"
 import { endOf, faultsOf, hits } from "./Plan.ts"
-import { atMost, hasMet, type Part, type Truth } from "./Truth.ts"
+import { atMost, hasMet, type Part, present, type Truth } from "./Truth.ts"
 import { parameters, usualGasPrice } from "./World.ts"
 
 /** A node flags in every epoch if its costs are too high, and otherwise never (FM-3). */
@@ -44,6 +45,17 @@ const turns: Part = (truth) => {
   return Effect.succeed({ missed: [missed.length, 0] })
 }
 
+/** With led runs, a node holds a booking unless it rests after its misses, and knows which one (OC-7). */
+const bookings: Part = Effect.fnUntraced(function*({ head, node, plan }) {
+  if (plan.market?.leadTime === undefined) return {}
+  const { leading } = yield* present(Context.get(node.operator.roles, Settler).changes())
+  const own = head.state.office.bookings?.find(({ leader }) => leader === node.operator.account)
+  return {
+    "booked or resting": [own !== undefined || leading?.restsUntil != null, true],
+    "its booking": [leading?.own?.lastBlock, own?.lastBlock]
+  } as const
+})
+
 /** A node claims a small credit only if its operator asks for it, and then it does (RW-5). */
 const claims: Part = (truth) => {
   const { blocks, journal, node, plan } = truth
@@ -66,4 +78,4 @@ const claims: Part = (truth) => {
   })
 }
 
-export const duties = { flags, turns, claims }
+export const duties = { flags, turns, bookings, claims }
