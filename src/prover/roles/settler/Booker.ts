@@ -52,6 +52,7 @@ export const bookRuns = Effect.fnUntraced(function*(
   while (true) {
     const key = yield* nextKey
     const obstacle = yield* orObstacle(outbox.offer({ ...terms, key, call: { kind: "book", prover: account } }))
+    if (!obstacle) yield* Effect.logInfo("booking a run: the rollup has led runs, and this prover holds none")
     const passesSoon = !obstacle || (obstacle._tag === "Held" && obstacle.hold._tag === "AnotherFirst")
     yield* Effect.sleep(passesSoon ? tick : pauseAfterRefusal)
   }
