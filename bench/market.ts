@@ -14,7 +14,7 @@ import { withDefaults } from "../src/rollup/config/Defaults.ts"
 import { RollupTerms } from "../src/rollup/config/RollupTerms.ts"
 import { engines, replay, speed } from "./market/engines.ts"
 import { gas, oneProvider, smallPots, spike } from "./market/gas.ts"
-import { led, ledDead, ledEngines, ledMarch, ledScarce } from "./market/led.ts"
+import { ledParts } from "./market/led.ts"
 import type { Part } from "./market/Part.ts"
 import { price } from "./market/price.ts"
 import { relay, sharing } from "./market/sharing.ts"
@@ -46,18 +46,14 @@ const parts: Readonly<Record<string, Part>> = {
   price,
   sharing,
   relay,
-  led,
-  "led-march": ledMarch,
-  "led-scarce": ledScarce,
-  "led-dead": ledDead,
-  "led-engines": ledEngines,
+  ...ledParts,
   speed,
   engines,
   replay
 }
 
 /** These take long, and chance hardly changes them. */
-const runOnce: ReadonlyArray<string> = ["one-provider", "led-scarce", "led-engines", "speed", "engines", "replay"]
+const runOnce: ReadonlyArray<string> = ["one-provider", "led-engines", "speed", "engines", "replay"]
 
 const readWeeks = async (csv: string): Promise<FeeSeries> => {
   const fees = await Effect.runPromise(Effect.mapError(readFees(csv), ({ message }) => new BadInput(message)))

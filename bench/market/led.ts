@@ -1,14 +1,29 @@
 /**
  * Whether any way to play led runs pays better than the node's own (ST-12, OC-6). All nodes send through a relay.
+ * `Surroundings.ts` describes the other provers, and says what a gain is.
  */
 import { Duration, Effect } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
-import { deviations, provers, run, type Trial, trial, withRelay } from "../../src/laboratory/market/Experiments.ts"
+import type { Outcome } from "../../src/laboratory/market/Books.ts"
+import { provers, withRelay } from "../../src/laboratory/market/Experiments.ts"
 import { feesFrom, startOf } from "../../src/laboratory/market/FeeSeries.ts"
 import { spikeWeeks } from "../../src/laboratory/market/FittedFees.ts"
-import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
+import type { Setting } from "../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../src/laboratory/market/NodeEngine.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
+import {
+  dead,
+  mixedField,
+  poor,
+  returning,
+  type Seat,
+  seatIn,
+  slow,
+  type Surroundings,
+  twice,
+  usualDay,
+  visitors
+} from "../../src/laboratory/market/Surroundings.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
 import type { Bar } from "../Report.ts"
 import { type Part, withoutBar } from "./Part.ts"
@@ -22,70 +37,103 @@ const players: ReadonlyArray<PlayerName> = [
   "grabs",
   "changes-accounts",
   "snipes",
-  "obstructs"
+  "obstructs",
+  "only-settles",
+  "settles-late"
 ]
 
 const withLedRuns = (usual: Setting): Setting => {
   return withRelay({ ...usual, system: builtInSystems.ultrahonk, terms: withRules(usual.terms, { ledRuns: true }) })
 }
 
-const rowsOf = Effect.fnUntraced(function*(name: string, usual: Setting, given: Trial): Effect.fn.Return<Array<Bar>> {
-  const beside = yield* deviations(withLedRuns(usual), given)
-  const rows: Array<Bar> = []
+const seatOf = (usual: Setting, change: Partial<Surroundings>): Effect.Effect<Seat> => {
+  return seatIn(withLedRuns(usual), { ...usualDay, ...change })
+}
+
+const meanWaitOf = ({ meanWait }: Outcome): number => meanWait ?? Infinity
+
+const rowsOf = Effect.fnUntraced(function*(name: string, { honest, play }: Seat): Effect.fn.Return<Array<Bar>> {
+  const rows: Array<Bar> = [
+    { id: `led, ${name}: mean wait`, value: meanWaitOf(honest) / 60, unit: "min" },
+    { id: `led, ${name}: longest wait`, value: honest.longestWait / 60, unit: "min" },
+    { id: `led, ${name}: blocks that helpers prove`, value: 100 * honest.helpedBlocks / honest.settledBlocks, unit: "%" }
+  ]
   for (const player of players) {
-    const { gain, kept } = yield* beside(player)
+    const { gain, kept } = yield* play(player)
     rows.push(
       { id: `led, ${name}, ${player}: gain`, value: gain, unit: "%", atMost: 10 },
-      { id: `led, ${name}, ${player}: honest provers keep`, value: kept, unit: "%", atLeast: 85 }
-    )
-  }
-  const { gain } = yield* beside("registers-twice")
-  return [...rows, { id: `led, ${name}: gain of a second bond`, value: gain, unit: "%" }]
-})
-
-export const led: Part = (usual) => {
-  const atFee = (baseFee: number) => rowsOf(`${baseFee} gwei`, usual, { hours: 24, baseFee })
-  return Effect.map(Effect.forEach([0.1, 10, 30], atFee), (rows) => rows.flat())
-}
-
-export const ledMarch: Part = (usual, fees) => {
-  const [day] = spikeWeeks
-  return rowsOf(`week of ${day}`, { ...usual, baseFees: feesFrom(fees, startOf(day)) }, { hours: 168 })
-}
-
-/** Each prover has one worker, which proves three quarters of a run in time. So every leader needs help. */
-export const ledScarce: Part = (usual) => {
-  const scenario = { ...usual.scenario, provers: [provers(usual, 3, { workers: 1 })] as const }
-  const rows = rowsOf("one worker each", { ...usual, scenario }, { hours: 24, baseFee: 10 })
-  return Effect.map(rows, (all) => all.map(withoutBar))
-}
-
-/** A known limit, so it has no bars: the runs of a dead registration are an open race. */
-export const ledDead: Part = Effect.fnUntraced(function*(usual) {
-  const profitsOf = (groups: NonNullable<Trial["provers"]>): Effect.Effect<ReadonlyArray<number>> =>
-    run(trial(withLedRuns(usual), { hours: 24, baseFee: 10, provers: groups })).pipe(
-      Effect.map((outcome) => outcome.provers.map(({ profitPerDay }) => Number(profitPerDay)))
-    )
-  const [fair = NaN] = yield* profitsOf([provers(usual, 3)])
-  const rows: Array<Bar> = []
-  for (const count of [1, 3]) {
-    const dead = provers(usual, count, { name: "dead", stopsAt: Duration.seconds(1) })
-    const [own = NaN, honest = NaN] = yield* profitsOf([provers(usual, 1, { player: "withholds" }), provers(usual, 2), dead])
-    rows.push(
-      { id: `led, ${count} dead, withholds: gain`, value: 100 * (own / fair - 1), unit: "%" },
-      { id: `led, ${count} dead, withholds: honest provers keep`, value: 100 * honest / fair, unit: "%" }
+      { id: `led, ${name}, ${player}: honest provers keep`, value: kept, unit: "%", atLeast: 90 }
     )
   }
   return rows
 })
 
-/** Each prover leads twice: before and after the honest ones have begun to shun the withholder. */
-export const ledEngines: Part = Effect.fnUntraced(function*(usual) {
-  const groups = [provers(usual, 1, { player: "withholds" }), provers(usual, 2)] as const
-  const both = trial(withLedRuns(usual), { hours: 1.35, baseFee: 10, provers: groups })
-  const [pure, nodes] = [yield* run(both), yield* nodeEngine(marketOf(both))]
-  return pure.provers.map(({ name, profitPerDay }, i) => {
-    const value = 100 * Math.abs(Number(nodes.provers[i]!.profitPerDay) / Number(profitPerDay) - 1)
-    return { id: `led, whole nodes against the pure engine: profit of ${name}`, value, unit: "%", atMost: 10 }
-  })
+/** Tries every player in some surroundings. */
+const partOf = (name: string, change: (usual: Setting) => Partial<Surroundings>): Part => (usual) => {
+  return Effect.flatMap(seatOf(usual, change(usual)), (seat) => rowsOf(name, seat))
+}
+
+const led: Part = Effect.fnUntraced(function*(usual) {
+  const rows: Array<Bar> = []
+  for (const baseFee of [0.1, 10, 30]) {
+    const seat = yield* seatOf(usual, { baseFee })
+    const { gain } = yield* seat.play("registers-twice")
+    rows.push(...yield* rowsOf(`${baseFee} gwei`, seat))
+    rows.push({ id: `led, ${baseFee} gwei: gain of a second bond`, value: gain, unit: "%" })
+  }
+  return rows
 })
+
+const march: Part = Effect.fnUntraced(function*(usual, fees) {
+  const [day] = spikeWeeks
+  const setting = withLedRuns({ ...usual, baseFees: feesFrom(fees, startOf(day)) })
+  return yield* rowsOf(`week of ${day}`, yield* seatIn(setting, { hours: 168, others: [dead(usual, 1)] }))
+})
+
+const threeDead: Part = Effect.fnUntraced(function*(usual) {
+  const seat = yield* seatOf(usual, { others: [dead(usual, 3)] })
+  const value = meanWaitOf(seat.honest) / meanWaitOf((yield* seatOf(usual, {})).honest)
+  const wait = { id: "led, 3 dead: mean wait against that without them", value, unit: "times", atMost: 1.1 }
+  return [wait, ...yield* rowsOf("3 dead", seat)]
+})
+
+/** A known limit, so it has no bars. In a backlog a leader has three minutes, and only the seat's proof for L1 fits. */
+const backlog: Part = (usual, fees) => {
+  const proving = { ...usual.scenario.proving, encodeTime: Duration.minutes(4) }
+  const outages = { seat: { speed: 4 }, shocks: twice({ for: "2 hours", outage: "all" }) }
+  const rows = partOf("faster after outages", () => outages)({ ...usual, scenario: { ...usual.scenario, proving } }, fees)
+  return Effect.map(rows, (all) => all.map(withoutBar))
+}
+
+/** In that time, the returning prover comes back, and the first visitor joins and leaves. */
+const hoursOfNodes = 4.5
+
+const engines: Part = Effect.fnUntraced(function*(usual) {
+  const field = { ...usualDay, hours: hoursOfNodes, others: mixedField(usual) }
+  const pure = yield* (yield* seatIn(withLedRuns(usual), field)).play("withholds")
+  const nodes = yield* (yield* seatIn(withLedRuns(usual), field, nodeEngine)).play("withholds")
+  return [
+    { id: "led, mixed, withholds: gain in the pure engine", value: pure.gain, unit: "%" },
+    { id: "led, mixed, withholds: gain among whole nodes", value: nodes.gain, unit: "%" },
+    { id: "led, mixed, withholds: difference", value: Math.abs(nodes.gain - pure.gain), unit: "points", atMost: 10 }
+  ]
+})
+
+export const ledParts: Readonly<Record<string, Part>> = {
+  led,
+  "led-mixed": partOf("mixed", (usual) => ({ others: mixedField(usual) })),
+  "led-dead": threeDead,
+  "led-slow": partOf("slow", (usual) => ({ others: [slow(usual)] })),
+  "led-returning": partOf("returning", (usual) => ({ others: [returning(usual)] })),
+  "led-visitors": partOf("visitors", (usual) => ({ others: visitors(usual) })),
+  "led-only-books": partOf("3 only book", (usual) => ({ others: [provers(usual, 3, { player: "only-books" })] })),
+  // One worker proves three quarters of a run in time, so every leader needs help.
+  "led-scarce": partOf("one worker each", () => ({ machines: { workers: 1 } })),
+  // The base fee is 250 gwei, above the one that the fund refunds.
+  "led-spikes": partOf("spikes", (usual) => ({ others: [poor(usual)], shocks: twice({ for: "3 hours", baseFee: 25 }) })),
+  // The seat's three provers deviate together. A profit is that of one of them, so a gain is that for each bond.
+  "led-bonds": partOf("3 bonds", (usual) => ({ seat: { count: 3 }, others: mixedField(usual) })),
+  "led-march": march,
+  "led-backlog": backlog,
+  "led-engines": engines
+}

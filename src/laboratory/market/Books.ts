@@ -2,6 +2,7 @@
  * Records what happens in a run, and sums it up. Both engines keep the same books.
  * Times are seconds since the start, and amounts are wei.
  */
+import type { Booking } from "../../domain/contracts/Bookings.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { Comeback } from "./Comeback.ts"
 import type { Group, Market } from "./Market.ts"
@@ -40,8 +41,14 @@ export interface Outcome {
   readonly lostRaces: number
   readonly redundantProofs: number
   readonly flags: number
+  /** Bookings that took a transaction of their own, and booked runs that another prover settled (ST-12). */
+  readonly bookings: number
+  readonly missedRuns: number
+  /** Settled blocks for which L1 paid another prover than the update's sender. */
+  readonly helpedBlocks: number
   /** From a block to its update. The longest wait includes blocks that still wait. */
   readonly medianWait: number | null
+  readonly meanWait: number | null
   readonly longestWait: number
   /** The first time at which any account could have reverted the unproven checkpoints (CP-4). */
   readonly revertPossibleAt: number | null
@@ -73,7 +80,7 @@ interface Account {
 const mostSamples = 2_000
 
 export class Books {
-  readonly counts = { lostRaces: 0, redundantProofs: 0, flags: 0, shortRefunds: 0 }
+  readonly counts = { lostRaces: 0, redundantProofs: 0, flags: 0, shortRefunds: 0, bookings: 0, missedRuns: 0, helpedBlocks: 0 }
   readonly #market: Market
   readonly #accounts = new Map<Address, Account>()
   readonly #waits: Array<number> = []
@@ -134,6 +141,12 @@ export class Books {
     while (this.#waits.length < upTo) this.#waits.push(this.#lagAt(second))
   }
 
+  /** Records whose work an update has settled: that of the bookings before it, and that of its blocks' provers. */
+  settledBy(submitter: Address, line: ReadonlyArray<Booking>, upTo: number, provers: ReadonlyArray<Address>): void {
+    this.counts.missedRuns += line.filter(({ lastBlock, leader }) => lastBlock <= upTo && leader !== submitter).length
+    this.counts.helpedBlocks += provers.filter((prover) => prover !== submitter).length
+  }
+
   /** Records that L1 paid a prover for a block. */
   leafPaid(address: Address, second: number): void {
     this.#comeback.leafPaid(address, second)
@@ -163,6 +176,7 @@ export class Books {
       updates: this.#updates,
       ...this.counts,
       medianWait: waits[waits.length >> 1] ?? null,
+      meanWait: waits.length === 0 ? null : waits.reduce((sum, each) => sum + each) / waits.length,
       longestWait: Math.max(waits.at(-1) ?? 0, this.#lagAt(seconds)),
       revertPossibleAt: this.#revertPossibleAt,
       perBlock: {

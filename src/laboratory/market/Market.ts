@@ -71,6 +71,8 @@ export interface Group {
   readonly speed: number
   readonly settling: typeof SettlingConfig.Type
   readonly isAway: (second: number) => boolean
+  /** Whether its provers have their bonds in the registry. */
+  readonly isBonded: (second: number) => boolean
   /** When its nodes stop for good. */
   readonly stopsAt: number | undefined
   readonly standsBack: boolean
@@ -190,6 +192,7 @@ const groupOf = (setting: Setting, rollup: RollupConfig, { busyWorkers, usualTim
     speed: given.speed,
     settling: settlingOf(setting, given),
     isAway: (second) => isOff(second) || player.pauses?.(second) === true || outages.some((shock) => isOn(shock, second)),
+    isBonded: (second) => player.visits !== true || !isOff(second),
     stopsAt,
     standsBack: given.standsBack ?? player.isAlone !== true,
     costOf,
@@ -333,6 +336,18 @@ export const marketOf = (given: Setting): Market => {
     seesPending: scenario.l1.seesPending && !scenario.l1.relay,
     hasRelay: scenario.l1.relay
   }
+}
+
+/** The accounts that are registered at the deployment. */
+export const firstAccounts = ({ groups }: Market): Group["accounts"] => {
+  return groups.flatMap(({ accounts, isBonded }) => isBonded(0) ? accounts : [])
+}
+
+/** The order in which nodes that start together book their first runs. The seed draws it. */
+export const inStartOrder = <A>({ rollup, seed }: Market, nodes: ReadonlyArray<A>): ReadonlyArray<A> => {
+  if (!rulesOf(rollup.parameters).leadTime) return nodes
+  const draws = drawsOf(seed, "bookings")
+  return nodes.map((node, i) => ({ node, rank: draws(i) })).sort((a, b) => a.rank - b.rank).map(({ node }) => node)
 }
 
 /** The price at which the shares of leaf and merge pay the first provers for a block at the target. */

@@ -27,7 +27,8 @@ const postL1Block = (
   books: Books,
   market: Market,
   nodes: ReadonlyArray<RunningNode>,
-  block: ModelBlock
+  block: ModelBlock,
+  before: ModelBlock
 ): void => {
   const second = Number(block.timestamp)
   const postMerge = (account: string) => {
@@ -35,7 +36,7 @@ const postL1Block = (
     if (node !== undefined)
       books.post(node.operator.account, "proving", second, node.group.costOf(market.mergeTime, second))
   }
-  for (const { paid, transaction: { call, sender } } of block.transactions) {
+  for (const { error, paid, transaction: { call, sender } } of block.transactions) {
     // The model has rough gas for the rollup's own calls, and pays the prover fees without a transaction.
     const costOf = (gas: bigint): bigint => gas * paid / modelGas(call)
     if (call.kind === "checkpoint") books.checkpoint(costOf(postingGas.checkpoint + postingGas.payment))
@@ -43,6 +44,11 @@ const postL1Block = (
     if (nodes.some(({ operator }) => operator.account === sender)) books.post(sender, "gas", second, paid)
     if (call.kind === "update") books.counts.lostRaces++
     if (call.kind === "flag" && !call.petition) books.counts.flags++
+    if (call.kind === "book") books.counts.bookings++
+    if (call.kind === "update" && error === undefined) {
+      const { leaves, to } = call.update.statement
+      books.settledBy(sender, before.state.office.bookings ?? [], to.number, leaves.map(({ prover }) => prover))
+    }
     // The proof for L1 costs as much as a merge.
     if (call.kind === "update") [sender, ...call.update.mergers].forEach(postMerge)
     if (call.kind === "redundant") [sender, ...call.redundant.mergers].forEach(postMerge)
@@ -92,7 +98,7 @@ export const closeBooks = Effect.fnUntraced(function*(
     })),
     ...l1Blocks.filter(({ timestamp }) => timestamp > 0n).map((block) => ({
       at: Number(block.timestamp),
-      post: () => postL1Block(books, market, nodes, block)
+      post: () => postL1Block(books, market, nodes, block, l1Blocks[block.number - 1]!)
     }))
   ]
   for (const { post } of steps.toSorted((a, b) => a.at - b.at)) post()

@@ -16,10 +16,10 @@ import { layerNetwork, MemoryNetwork } from "../MemoryGossip.ts"
 import { ModelChain, modelContracts } from "../ModelChain.ts"
 import { ModelLedger } from "../ModelLedger.ts"
 import { modelProofSystems } from "../ModelProofs.ts"
-import { modelGas } from "../ModelTransaction.ts"
+import { modelGas, ModelTransaction, rawOf } from "../ModelTransaction.ts"
 import { layer, makeOperator, type Operator, type OperatorOptions } from "../Simulation.ts"
 import { runVirtual } from "../VirtualTime.ts"
-import { evenPace, type Group, type Market } from "./Market.ts"
+import { evenPace, firstAccounts, type Group, inStartOrder, type Market } from "./Market.ts"
 import { closeBooks, type RunningNode } from "./NodeBooks.ts"
 import { slot } from "./pure/Chain.ts"
 import type { Engine } from "./PureEngine.ts"
@@ -53,7 +53,7 @@ const worldOf = (market: Market) => {
   const simulation = layer({
     seed: `${market.seed}`,
     parameters: onModelL1(parameters),
-    provers: market.groups.flatMap(({ accounts }) => accounts.map(({ address }) => address)),
+    provers: firstAccounts(market).map(({ address }) => address),
     endowment: market.reserve,
     ...hasFund(parameters) ? { consensus: { advance: market.advance } } : {},
     funds: 10n ** 23n,
@@ -132,6 +132,16 @@ const starterOf = Effect.fnUntraced(
   }
 )
 
+/** Sends what `lignum join` or `lignum leave` would, while the prover's node is off. */
+const changeBond = Effect.fnUntraced(function*(sender: Address, kind: "join" | "leave") {
+  const chain = yield* ModelChain
+  const { baseFee, priorityFee } = yield* chain.gasMarket
+  const nonce = yield* chain.pendingNonce(sender)
+  const fees = { maxFeePerGas: 2n * baseFee + priorityFee, maxPriorityFeePerGas: priorityFee }
+  const transaction = new ModelTransaction({ sender, nonce, gas: modelGas({ kind }), ...fees, call: { kind } })
+  yield* Effect.orDie(chain.send(rawOf(transaction)))
+})
+
 /** Lets a caller see or change what each node's proof system does. */
 type Programs = (account: Address) => NonNullable<OperatorOptions["programs"]>
 
@@ -153,9 +163,15 @@ const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: numbe
       nodes.push({ group, operator, start: yield* starterOf(operator, group, key) })
     }
   }
+  const inOrder = inStartOrder(market, nodes)
   // The surroundings change between L1's blocks.
   for (let second = 0; second < market.seconds; second += slot) {
-    for (const { group, operator, start } of nodes) yield* group.isAway(second) ? operator.stop : start
+    for (const { group: { isAway, isBonded }, operator, start } of inOrder) {
+      if (isAway(second)) yield* operator.stop
+      const hasChanged = second > 0 && isBonded(second) !== isBonded(second - slot)
+      if (hasChanged) yield* changeBond(operator.account, isBonded(second) ? "join" : "leave")
+      if (!isAway(second)) yield* start
+    }
     yield* Effect.sleep(Duration.seconds(1))
     yield* Ref.set(chain.gasPrice, gasPriceAt(market, second + slot))
     yield* Effect.sleep(Duration.seconds(slot - 1))

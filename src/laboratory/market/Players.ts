@@ -19,7 +19,7 @@ export interface Player {
    * With led runs, it shares none, and settles as soon as L1 allows.
    */
   readonly withholds?: boolean
-  /** As a leader, it proves one block in so many itself, even if a helper has proven that block. */
+  /** As a leader, or as the deputy of a silent one, it proves one block in so many even if a helper has done so. */
   readonly replacesOneIn?: number
   /** The blocks of other leaders that it proves. It keeps its proofs of a late run to itself, to settle that run. */
   readonly takes?: "all" | "late" | "none"
@@ -27,8 +27,16 @@ export interface Player {
   readonly changesNames?: boolean
   /** Its hints claim the blocks that leaders leave, so that their runs become late. */
   readonly claimsFalsely?: boolean
-  /** It settles its runs at the end of its lead, so that the next leader has little time. */
+  /** It settles just before another prover may, so that the next leader has little time. */
   readonly settlesLate?: boolean
+  readonly provesNothing?: boolean
+  readonly settlesNothing?: boolean
+  /** It books again at once after any number of missed runs. */
+  readonly neverRests?: boolean
+  /** It makes the proof for L1 of another prover's run before it may settle that run. */
+  readonly assemblesAhead?: boolean
+  /** It registers when its node starts, and leaves when the node stops for good. */
+  readonly visits?: boolean
   /** The accounts that one operator registers, each with a bond and a node. Default: 1. */
   readonly registrations?: number
   /** It wants a higher price, whatever the price is. */
@@ -41,7 +49,8 @@ export interface Player {
 
 const hour = 3_600
 
-const outbids = { settling: { headStart: Duration.zero } }
+/** What any changed node does that wants the runs of others. */
+const pushes = { settling: { headStart: Duration.zero }, neverRests: true, assemblesAhead: true }
 
 const all = {
   "honest": {},
@@ -50,19 +59,23 @@ const all = {
   "lone-racer": { isAlone: true, settling: { headStart: Duration.zero, blocksPerUpdate: 4 } },
   "gives-none": { isAlone: true, takesProofs: true },
   "renames": { renames: true },
-  "withholds": { isAlone: true, withholds: true, settling: { headStart: Duration.zero } },
-  "leads-alone": { ...outbids, replacesOneIn: 1, takes: "none" },
-  "replaces": { ...outbids, replacesOneIn: 1 },
-  "skims": { ...outbids, replacesOneIn: 5 },
-  "grabs": { ...outbids, takes: "all", changesNames: true },
-  "changes-accounts": { ...outbids, replacesOneIn: 1, changesNames: true },
-  "snipes": { ...outbids, takes: "late" },
-  "obstructs": { ...outbids, takes: "late", claimsFalsely: true, settlesLate: true },
+  "withholds": { ...pushes, isAlone: true, withholds: true },
+  "leads-alone": { ...pushes, replacesOneIn: 1, takes: "none" },
+  "replaces": { ...pushes, replacesOneIn: 1 },
+  "skims": { ...pushes, replacesOneIn: 5 },
+  "grabs": { ...pushes, takes: "all", changesNames: true },
+  "changes-accounts": { ...pushes, replacesOneIn: 1, changesNames: true },
+  "snipes": { ...pushes, takes: "late" },
+  "obstructs": { ...pushes, takes: "late", claimsFalsely: true, settlesLate: true },
+  "settles-late": { ...pushes, takes: "all", settlesLate: true },
+  "only-settles": { ...pushes, provesNothing: true },
+  "only-books": { neverRests: true, provesNothing: true, settlesNothing: true },
   "registers-twice": { registrations: 2 },
   "turns-only": { settling: { when: "turns" } },
   "always-flags": { alwaysFlags: true, keepsSettling: true },
   "strikes": { alwaysFlags: true },
-  "pauses": { pauses: (second) => second % (3 * hour) > hour }
+  "pauses": { pauses: (second) => second % (3 * hour) > hour },
+  "visits": { visits: true }
 } satisfies Record<string, Player>
 
 export type PlayerName = keyof typeof all
@@ -70,7 +83,7 @@ export type PlayerName = keyof typeof all
 export const players: Readonly<Record<PlayerName, Player>> = all
 
 /** Whether a player needs a changed node, so that only the pure engine plays it. */
-export const needsPureEngine = ({ renames, replacesOneIn, takes, withholds }: Player): boolean =>
-  [renames, replacesOneIn, takes, withholds].some((change) => change !== undefined)
+export const needsPureEngine = ({ neverRests, provesNothing, renames, replacesOneIn, takes, withholds }: Player): boolean =>
+  [neverRests, provesNothing, renames, replacesOneIn, takes, withholds].some((change) => change !== undefined)
 
 export const playerNames = Object.keys(all) as ReadonlyArray<PlayerName>

@@ -8,6 +8,7 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { Books, type Outcome } from "./Books.ts"
 import { drawsOf } from "./Draws.ts"
 import type { Market } from "./Market.ts"
+import { Attendance } from "./pure/Attendance.ts"
 import { Chain, slot } from "./pure/Chain.ts"
 import { Deviator } from "./pure/Deviator.ts"
 import { Flagging } from "./pure/Flagging.ts"
@@ -53,6 +54,7 @@ export class Run {
   readonly chain: Chain
   readonly #ledger: Ledger
   readonly #field: Field
+  readonly #attendance: Attendance
   readonly #race: Race
   readonly #redundancy: Redundancy
   readonly #flagging: ReadonlyArray<Flagging>
@@ -63,6 +65,7 @@ export class Run {
     const ledger = this.#ledger = new Ledger(market, chain, books)
     const groups = market.groups.map((group) => group.accounts.map(({ address }) => new Prover(address, group, chain, books)))
     this.#field = (rulesOf(market.rollup.parameters).leadTime ? ledField : openField)(groups, { market, chain, ledger })
+    this.#attendance = new Attendance(groups.flat(), market, chain, books)
     this.#race = new Race(this.#field.teams, market, chain, books)
     this.#redundancy = new Redundancy(market, chain, books)
     this.#flagging = groups.map((provers) => new Flagging(provers, chain, books))
@@ -74,6 +77,7 @@ export class Run {
     const blocks = this.#ledger.grow()
     for (const network of this.#field.networks()) network.work()
     this.#settle()
+    this.#attendance.run()
     this.#redundancy.run()
     for (const flagging of this.#flagging) flagging.run(blocks)
     this.#ledger.post()

@@ -158,8 +158,8 @@ export const ProverGroup = Schema.Struct({
     "The node's `work.standBack`. Default: on, unless the player keeps its proofs to itself",
     Schema.optionalKey(Schema.Boolean)
   ),
-  startsAt: field("Their nodes are off before this time, but registered", Schema.optionalKey(Moment)),
-  stopsAt: field("Their nodes are off from this time on, but stay registered", Schema.optionalKey(Moment)),
+  startsAt: field("Their nodes are off before this time. Only the player `visits` is not registered then", Schema.optionalKey(Moment)),
+  stopsAt: field("Their nodes are off from this time on. Only the player `visits` leaves the registry", Schema.optionalKey(Moment)),
   settling: defaulting(Settling, Settling.make({}))
 }).check(
   Schema.makeFilter(({ startsAt = Duration.zero, stopsAt = Duration.infinity }) =>

@@ -75,8 +75,8 @@ describe("RW-13: assigned blocks", () => {
 })
 
 describe("ST-12: led runs", () => {
-  /** Each of three provers leads three runs. */
-  const led = { ledRuns: true, duration: "2 hours" }
+  /** The first run is an open race. Then each of three provers leads nine. */
+  const led = { ledRuns: true, duration: "6 hours" }
 
   it.each(["lone-racer", "withholds", "changes-accounts", "snipes"])("%s gains under 10 percent, and harms little", async (player) => {
     const [honest, { others, own }] = [await beside({}, led), await beside({ player }, led)]

@@ -5,9 +5,9 @@ import { Option, Result } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
 import { Checkpoint, genesisCheckpoint, type ProverTotals, QuorumCertificate } from "../../../domain/Checkpoint.ts"
-import type { Assignment } from "../../../domain/contracts/Assignment.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
-import { type Lead, leadAt } from "../../../domain/contracts/Lead.ts"
+import { emptyRota, type Lead, leadAt, type Rota } from "../../../domain/contracts/Lead.ts"
+import { rotaIn } from "../../../domain/contracts/LedRuns.ts"
 import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { CheckpointRecord } from "../../../domain/contracts/Registry.ts"
 import { type Event, start, type State, step } from "../../../domain/contracts/Settlement.ts"
@@ -18,9 +18,10 @@ import { postingGas } from "../../../domain/fees/ReceiptGas.ts"
 import { depositRules } from "../../../domain/fees/RefundSizing.ts"
 import type { GasMarket } from "../../../domain/outbox/GasPolicy.ts"
 import { type Address, type BlockHash, type CheckpointId, StateRoot, toHex32, zeroAddress } from "../../../domain/Hash.ts"
+import { type Miss, missesAfter } from "../../../domain/settling/Booking.ts"
 import type { OpenCheckpoint, RollupFacts } from "../../../domain/settling/Settling.ts"
 import type { Books } from "../Books.ts"
-import type { Market } from "../Market.ts"
+import { firstAccounts, type Market } from "../Market.ts"
 import { Credits } from "./Credits.ts"
 
 /** Seconds from one L1 block to the next. */
@@ -52,8 +53,10 @@ export class Chain {
   state: State
   /** All checkpoints after genesis, oldest first. */
   readonly checkpoints: Array<OpenCheckpoint> = []
-  /** The order of the provers. None joins or leaves during a run. */
-  readonly assignment: Assignment
+  /** The registered provers and their bookings. It is another object only after a change. */
+  rota: Rota = emptyRota
+  /** The missed runs, as nodes count them from L1's events. */
+  misses: ReadonlyArray<Miss> = []
   readonly #market: Market
   readonly #books: Books
   readonly #credits = new Map<Address, Credits>()
@@ -82,11 +85,9 @@ export class Chain {
     this.state = state
     this.call({ _tag: "Endow", sender: zeroAddress, at: deployedAt, amount: market.reserve })
     if (hasFund(parameters)) this.#deposit(market.advance)
-    for (const { address } of market.groups.flatMap(({ accounts }) => accounts)) {
+    for (const { address } of firstAccounts(market)) {
       this.call({ _tag: "RegisterProver", sender: address, at: deployedAt, value: parameters.bond })
     }
-    const order = this.state.provers.order.map(({ prover }) => prover)
-    this.assignment = { order, among: order.length }
   }
 
   get at(): bigint {
@@ -95,14 +96,11 @@ export class Chain {
 
   /** The limits of the next update, if its run is led. */
   get lead(): Lead | undefined {
-    const { assignment, at, state: { parameters, tip: { number: tip, updatedAt } } } = this
+    const { at, rota, state: { parameters, tip: { number: tip, updatedAt } } } = this
     const since = this.checkpointOf(tip + 1)?.registeredAt
     if (since === undefined || !rulesOf(parameters).leadTime) return undefined
-    return leadAt(
-      parameters,
-      { tip, updatedAt, since, assignment, bookings: this.state.office.bookings ?? [], inFallback: turnAt(this.state, at).inFallback },
-      at
-    )
+    const { inFallback } = turnAt(this.state, at)
+    return leadAt(parameters, { ...rota, tip, updatedAt, since, inFallback }, at)
   }
 
   /** What a transaction of so much gas costs in this block. */
@@ -128,7 +126,7 @@ export class Chain {
       step(this.state, event),
       (refusal) => new Error(`the contracts refused ${event._tag} with ${refusal.error}`)
     )
-    this.state = state
+    this.#follow(event, state)
     for (const effect of effects) {
       if (effect._tag === "Released" && effect.reserve === "settlement") this.#books.settlement(effect.amount)
       if (effect._tag === "RefundShort") this.#books.counts.shortRefunds++
@@ -224,6 +222,19 @@ export class Chain {
     this.#deposit(due)
     this.#books.checkpoint(this.costOf(postingGas.deposit))
     return true
+  }
+
+  /** Takes the state after a call. */
+  #follow(event: Event, state: State): void {
+    const { office, provers } = this.state
+    this.state = state
+    if (event._tag === "SubmitUpdate") {
+      const { leaves, submitter } = event.update
+      const toNumber = state.tip.number
+      this.#books.settledBy(submitter, this.rota.bookings, toNumber, leaves.map(({ prover }) => prover))
+      this.misses = missesAfter(this.misses, this.rota.bookings, { submitter, toNumber, at: event.at })
+    }
+    if (provers !== state.provers || office.bookings !== state.office.bookings) this.rota = rotaIn(state)
   }
 
   /** A vault that is full takes no more. */

@@ -3,6 +3,7 @@
  * once of each proof that is begun in public. The node's own `Leaders` decides what the prover begins and uses, unless
  * its player has changed the node.
  */
+import { allowedFrom } from "../../../domain/contracts/Lead.ts"
 import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { Leaders, type LedWork } from "../../../domain/planning/Leaders.ts"
@@ -31,6 +32,8 @@ export class LedNode implements Proofs {
   readonly #made = new Map<number, BlockProof>()
   /** The blocks that the prover may still prove, oldest first: in its own runs, and in the others. */
   readonly #open = { own: new Set<number>(), others: new Set<number>() }
+  /** The proofs that it has taken under earlier bookings. In a backlog, a miss gives their blocks other leaders. */
+  readonly #kept = new Map<number, BlockProof>()
   /** The proofs that the prover has chosen for the blocks after the tip. */
   #chosen: Array<BlockProof> = []
   #nextBlock = 1
@@ -42,7 +45,6 @@ export class LedNode implements Proofs {
     this.#world = world
     this.#gossip = this.#player.isAlone && !this.#player.takesProofs ? new Map() : gossip
     this.#leaders = new Leaders(prover.address, rulesOf(rollup.parameters))
-    this.#leaders.rota = { assignment: world.chain.assignment, bookings: [] }
     const isDeceived = groups.some((group) => group !== prover.group && group.player.claimsFalsely)
     this.#heldUp = isDeceived ? believedProofs * usualTime : 0
   }
@@ -63,16 +65,17 @@ export class LedNode implements Proofs {
       if (proof === undefined) break
       this.#chosen.push(proof)
     }
-    const waits = this.#player.settlesLate && chain.second < Number(chain.lead?.endsAt ?? 0) - lastMoment
-    return waits ? [] : this.#chosen
+    return this.#player.settlesLate && chain.second < this.#aloneUntil - lastMoment ? [] : this.#chosen
   }
 
   work(): void {
     const [{ chain: { second, state }, ledger }, { group }] = [this.#world, this.#prover]
+    this.#followRota()
+    if (group.isAway(second) || this.#player.provesNothing) return
     for (; this.#nextBlock <= ledger.head; this.#nextBlock++) {
+      if (this.#made.has(this.#nextBlock)) continue
       this.#open[this.#leads(this.#nextBlock) ? "own" : "others"].add(this.#nextBlock)
     }
-    if (group.isAway(second)) return
     this.#begin(this.#open.own, this.#leaders.ownFirstTo(state.tip.number))
     this.#begin(this.#open.others)
     this.#begin(this.#open.own)
@@ -84,9 +87,32 @@ export class LedNode implements Proofs {
     const help = { proofs: made.length, paid: made.filter(({ leaf }) => leaf.prover === address).length }
     if (group.standsBack) this.#leaders.judge(this.#workOf(from + 1), help, 1_000 * second)
     for (let number = from + 1; number <= from + proofs.length; number++) {
-      for (const each of [this.#made, this.#gossip, this.#open.own, this.#open.others]) each.delete(number)
+      for (const each of [this.#made, this.#kept, this.#gossip, this.#open.own, this.#open.others]) each.delete(number)
     }
     this.#chosen = []
+    this.#nextBlock = Math.max(this.#nextBlock, from + proofs.length + 1)
+  }
+
+  /** Looks at all unsettled blocks again if their leaders may have changed. */
+  #followRota(): void {
+    const { chain: { rota, second, state }, ledger } = this.#world
+    if (this.#leaders.rota === rota) return
+    const last = this.#prover.group.isAway(second) ? 0 : ledger.head
+    for (let number = state.tip.number + 1; number <= last; number++) {
+      const proof = this.#choose(number)
+      if (proof !== undefined) this.#kept.set(number, proof)
+    }
+    this.#leaders.rota = rota
+    for (const open of Object.values(this.#open)) open.clear()
+    this.#nextBlock = state.tip.number + 1
+  }
+
+  /** The second from which the next prover after this one may settle the present run. */
+  get #aloneUntil(): number {
+    const { lead } = this.#world.chain
+    if (lead === undefined) return 0
+    const own = allowedFrom(lead, this.#prover.address)
+    return Number([lead.deputy?.from, lead.endsAt].find((time) => time !== undefined && time > own) ?? 0)
   }
 
   get #hasWorker(): boolean {
@@ -97,10 +123,23 @@ export class LedNode implements Proofs {
     return this.#leaders.of(number) === this.#prover.address
   }
 
+  #isDeputy(number: number): boolean {
+    return this.#leaders.deputyOf(number) === this.#prover.address
+  }
+
+  /** Whether a prover has begun a block in public. */
+  #isBegunBy(prover: Address | undefined, number: number): boolean {
+    return this.#gossip.get(number)?.some(({ name }) => name === prover) ?? false
+  }
+
   /** Whether the player settles no other prover's proof of a block. */
   #replaces(number: number): boolean {
     const { replacesOneIn } = this.#player
-    return replacesOneIn !== undefined && number % replacesOneIn === 0 && this.#leads(number)
+    if (replacesOneIn === undefined || number % replacesOneIn !== 0) return false
+    if (this.#leads(number)) return true
+    // As a deputy, it prepares to settle alone a run whose leader shows no work.
+    const isDue = 1_000 * this.#world.chain.second >= this.#leaders.opensAt(this.#workOf(number))
+    return isDue && this.#isDeputy(number) && !this.#isBegunBy(this.#leaders.of(number), number)
   }
 
   #workOf(number: number): LedWork {
@@ -114,14 +153,16 @@ export class LedNode implements Proofs {
     const { isAlone, takesProofs, takes = isAlone && !takesProofs ? "all" : undefined } = this.#player
     const leads = this.#leads(number)
     if (takes === "all" || this.#replaces(number) || (leads && 1_000 * chain.second < leaders.opensAt(work))) return 0
-    if (takes === "none" && !leads) return Infinity
+    const isDeputy = this.#isDeputy(number)
+    if (takes === "none" && !leads && !isDeputy) return Infinity
     if (takes === "late" && !leads) {
       const { updateBlocks, updateInterval } = rulesOf(market.rollup.parameters)
       return market.madeAt(leaders.endOf(number) - updateBlocks) + updateInterval
     }
     const heard = this.#gossip.get(number) ?? []
-    const isTaken = heard.some(({ name }) => name === leaders.of(number) || !leaders.shuns(name, number))
-    return isTaken ? Infinity : leaders.beginsAt(work) / 1_000 + this.#heldUp
+    const hasCall = isDeputy && 1_000 * chain.second < leaders.opensToAllAt(work)
+    const isTaken = heard.some(({ name }) => name === leaders.of(number) || (!hasCall && !leaders.shuns(name, number)))
+    return isTaken ? Infinity : leaders.beginsAt(work) / 1_000 + (hasCall ? 0 : this.#heldUp)
   }
 
   /** Gives open blocks to the free workers. */
@@ -154,11 +195,19 @@ export class LedNode implements Proofs {
     const [{ chain: { second }, market }, own] = [this.#world, this.#made.get(number)]
     if (own !== undefined && own.doneAt <= second) return own
     if (this.#replaces(number) || (this.#player.takes === "late" && !this.#leads(number))) return undefined
+    if (this.#kept.has(number)) return this.#kept.get(number)
     const rival = own === undefined ? "none" : "running"
-    const usesAt = (name: Address): number => this.#leaders.usesAt({ ...this.#workOf(number), provers: [name], rival, isTaken: false })
-    const found = this.#gossip.get(number)
-      ?.find(({ name, proof }) => proof.doneAt <= second && usesAt(name) <= 1_000 * second)
-    if (found === undefined || !this.#player.renames || !market.system.merges) return found?.proof
-    return { ...found.proof, leaf: { ...found.proof.leaf, prover: this.#prover.address } }
+    const finished = this.#gossip.get(number)?.filter(({ proof }) => proof.doneAt <= second) ?? []
+    if (finished.length === 0) return undefined
+    const leaders = this.#leaders
+    const isTaken = this.#isBegunBy(leaders.of(number), number) || this.#isBegunBy(leaders.deputyOf(number), number)
+    const usesAt = (name: Address): number => leaders.usesAt({ ...this.#workOf(number), provers: [name], rival, isTaken })
+    // A node keeps the proof that it could use first, even if the tip comes near that block only much later.
+    const { from, proof } = finished
+      .map((offer) => ({ ...offer, from: Math.max(1_000 * offer.proof.doneAt, usesAt(offer.name)) }))
+      .reduce((first, offer) => offer.from < first.from ? offer : first)
+    if (from > 1_000 * second) return undefined
+    if (!this.#player.renames || !market.system.merges) return proof
+    return { ...proof, leaf: { ...proof.leaf, prover: this.#prover.address } }
   }
 }

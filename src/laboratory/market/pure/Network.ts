@@ -132,7 +132,7 @@ export class Network {
   /** Starts the proofs that workers can begin before this L1 block, the oldest blocks first. */
   work(): void {
     const { chain: { second }, ledger } = this.world
-    this.#present = this.#groups.filter(({ isAway }) => !isAway(second))
+    this.#present = this.#groups.filter(({ isAway, player }) => !isAway(second) && !player.provesNothing)
     this.#standingBack = this.#standings.standingBack(this.oldestSince, second)
     if (this.#present.length === 0 || this.#standingBack.length === this.#provers.size) return
     let left = lookedAtAgain
@@ -151,7 +151,7 @@ export class Network {
 
   /** Judges an update with these proofs of the blocks after `from`, and drops the blocks. */
   settle(from: number, proofs: ReadonlyArray<BlockProof>): void {
-    const { chain: { second, state }, ledger } = this.world
+    const { chain: { rota, second, state }, ledger } = this.world
     const blocks = proofs.map((_, i) => ledger.block(from + 1 + i))
     const settled = blocks.map((block, i) => {
       const maker = this.#makerOf(block)
@@ -165,11 +165,8 @@ export class Network {
       this.assignees.forget(number)
     }
     this.#nextBlock = Math.max(this.#nextBlock, from + blocks.length + 1)
-    // No prover joins or leaves during a run.
     const among = state.vault.assignees
-    if (among === this.assignees.assignment.among) return
-    this.assignees.assign({ order: state.provers.order.map(({ prover }) => prover), among })
-    this.#reassign()
+    if (among > 0 && this.assignees.assign({ order: rota.assignment.order, among })) this.#reassign()
   }
 
   /** When the oldest block beyond the tip was made. */

@@ -3,6 +3,7 @@
  */
 import { Array, Duration, Option, Result } from "effect"
 import { BlockNumber } from "../../../domain/Amount.ts"
+import { allowedFrom } from "../../../domain/contracts/Lead.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
 import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
 import { gasOfLostRace, gasOfUpdate, shapeOf, type UpdateShape } from "../../../domain/fees/ReceiptGas.ts"
@@ -10,6 +11,7 @@ import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import { remembered } from "../../../domain/Remembered.ts"
 import { afterRace, startsYielded } from "../../../domain/settling/LostRaces.ts"
+import { silence } from "../../../domain/settling/Presence.ts"
 import { headStartsBehind, heldBack, leastHeadStart, released, startsInRun } from "../../../domain/settling/RaceOrder.ts"
 import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type Submit } from "../../../domain/settling/Settling.ts"
 import { chooseUpdate, type UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
@@ -143,12 +145,16 @@ export class Race {
     const { encodeTime, mergeTime } = this.#market
     const proven = network.provenFromTip(policy.maxBlocks)
     if (encodeTime === undefined) return { proven, rollup }
-    const { speed } = provers[0]!.group
+    const { address, group: { player, speed } } = provers[0]!
     const took = encodeTime / speed + noticeTime
     const wasKnown = (time: bigint): boolean => Number(this.#chain.at - time) >= took
     const provenBy = this.#chain.second - took - mergeTime / speed * Math.ceil(Math.log2(policy.blocksPerUpdate))
+    // Only the deputy's node assembles another prover's run before it may send it.
+    const { lead } = rollup
+    const mayBegin = lead === undefined || player.assemblesAhead || lead.deputy?.prover === address ||
+      wasKnown(allowedFrom(lead, address))
     return {
-      proven: wasKnown(rollup.updatedAt) ? Array.takeWhile(proven, ({ doneAt }) => doneAt <= provenBy) : [],
+      proven: mayBegin && wasKnown(rollup.updatedAt) ? Array.takeWhile(proven, ({ doneAt }) => doneAt <= provenBy) : [],
       rollup: { ...rollup, open: rollup.open.filter(({ registeredAt }) => wasKnown(registeredAt)) }
     }
   }
@@ -156,7 +162,8 @@ export class Race {
   #proposalsOf(settler: Settler, present: RollupFacts): ReadonlyArray<Proposal> {
     const { policy, provers } = settler
     const { second } = this.#chain
-    if (second < settler.restsUntil || provers[0]!.group.isAway(second)) return []
+    const { isAway, player } = provers[0]!.group
+    if (second < settler.restsUntil || isAway(second) || player.settlesNothing) return []
     const { proven, rollup } = this.#knownAtStart(settler, present)
     const wantsRaiseOf = provers.every(({ wantsRaise }) => wantsRaise) ? multiplierNow(this.#chain) : undefined
     const facts = { now: 1_000 * second, rollup, heaviest: proven.map(({ piece }) => piece), wantsRaiseOf }
@@ -166,11 +173,30 @@ export class Race {
       const me = deciding[0]!.address
       const { atAnyPrice, memory, step } = decideSettling(settler.memory, facts, { ...policy, me })
       settler.memory = memory
-      if (step._tag !== "Submit") return []
+      if (rollup.lead?.deputy?.prover === me) this.#noteReady(deciding[0]!, memory)
+      if (step._tag !== "Submit" || step.waits !== undefined) return []
       const proofs = proven.slice(0, step.plan.pieces.length)
       const creditsOf = remembered((blocks: number) => this.#creditsOf(step, proofs.slice(0, blocks)), String)
       return [{ settler, provers: deciding, plan: step.plan, atAnyPrice, proofs, creditsOf }]
     })
+  }
+
+  /** A deputy's head start runs while it waits for its time. */
+  #noteReady(deputy: Prover, { ready }: SettlingMemory): void {
+    if (ready !== undefined && deputy.ready?.of !== ready.of) deputy.ready = { of: ready.of, at: ready.at / 1_000 }
+  }
+
+  /** A stand-in for `Presence`: the provers whose nodes have been off for its time of silence. */
+  get #absent(): ReadonlySet<Address> {
+    const { second } = this.#chain
+    const isAbsent = ({ group }: Prover): boolean => group.isAway(second) && group.isAway(second - silence / 1_000)
+    return new Set([...this.#places.keys()].filter(isAbsent).map(({ address }) => address))
+  }
+
+  /** In a led run, each prover has a draw of its own. A rotation would favour the one behind absent provers. */
+  #drawnBefore(prover: Prover, absent: ReadonlySet<Address>): number {
+    const drawOf = (each: Prover): number => this.#draws(this.#chain.state.tip.number * this.#places.size + this.#places.get(each)!)
+    return [...this.#places.keys()].filter((other) => !absent.has(other.address) && drawOf(other) < drawOf(prover)).length
   }
 
   /** The prover of a block merges it with the blocks before. */
@@ -203,17 +229,18 @@ export class Race {
     const earliest = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
     const { headStart: given } = provers[0]!.group.settling
     const headStart = leastHeadStart(parameters, given && Duration.toMillis(given), atAnyPrice) / 1_000
+    const absent = lead && this.#absent
     const all = this.#places.size
     const first = Math.floor(this.#draws(tip.number) * all)
     return provers.map((prover) => {
-      const before = (this.#places.get(prover)! + first) % all
+      const before = absent ? this.#drawnBefore(prover, absent) : (this.#places.get(prover)! + first) % all
       // A prover that has switched its head start off outbids the others.
       const tie = given !== undefined && Duration.isZero(given) ? before / all / 2 : (1 + before / all) / 2
       const ready = prover.ready?.of === tip.hash ? prover.ready : { of: tip.hash, at: earliest }
       const isReleased = ready.isHeld && prover.canSend && Result.isSuccess(this.#choose(proposal, prover).bid)
       prover.ready = isReleased ? released(ready, earliest) : ready
       const starts = headStartsBehind(before) + startsYielded(parameters, prover.lostRaces, all, 1_000 * second)
-      const wait = startsInRun(lead, prover.address, starts) * headStart
+      const wait = startsInRun(lead, prover.address, starts, absent) * headStart
       const sendsAt = Math.max(earliest, prover.ready.at + wait) + moment * tie
       return { ...proposal, prover, sendsAt }
     })

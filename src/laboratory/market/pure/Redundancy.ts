@@ -54,8 +54,9 @@ export class Redundancy {
     network: Proofs
   ): void {
     const { at, second, state: { parameters } } = this.#chain
+    const { player, settling } = holder.group
     // The market has one proof system.
-    if (!holder.group.settling.redundancy || parameters.crossSystemRedundancy) return
+    if (!settling.redundancy || player.provesNothing || parameters.crossSystemRedundancy) return
     const transition = {
       from,
       system: systemId,
