@@ -15,8 +15,8 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 /// @dev The state update creates this contract, and only it may call the functions that write.
 ///
 /// What a prover could try, and why it does not pay:
-/// - Book the run that a rival is about to settle. The run after the tip cannot be booked, and a booking never moves.
-///   So no booking makes a pending update revert.
+/// - Book the run that a rival is about to settle. The run after the tip cannot be booked while a checkpoint waits,
+///   and a booking never moves. So no booking makes a pending update revert.
 /// - Name the leader as `submitter` of its own proofs. The rule checks the transaction's sender instead.
 /// - Wait for a backlog, and settle everything at once. No update may cross the end of a run, and the next leader gets
 ///   at least an eighth of `leadTime`.
@@ -25,7 +25,7 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 /// - Book, and take the bond out. A prover that has left is neither leader nor deputy.
 /// - Stall the rollup with absent leaders. The rule ends in a turn, and for a checkpoint as old as `idleFallback`.
 contract Bookings is IBookings {
-    /// @dev One word. The deputy is the leader of the run `deputyRun`. Run 0 is never booked, so it stands for none.
+    /// @dev One word. The deputy is the leader of the run `deputyRun`. Runs count from 1, so 0 stands for none.
     struct Entry {
         address leader;
         uint64 deputyRun;
@@ -33,6 +33,8 @@ contract Bookings is IBookings {
     }
 
     uint256 private constant LEAD_DIVISOR = 8;
+    /// @dev Bounds the gas of a booking.
+    uint256 private constant SCANNED = 16;
 
     /// @inheritdoc IBookings
     uint32 public immutable deputyTime;
@@ -43,9 +45,9 @@ contract Bookings is IBookings {
     uint256 private immutable _idleFallback;
 
     mapping(uint256 run => Entry) private _entries;
-    /// @dev The run after each prover's last booking, and after the last booking of all.
-    mapping(address prover => uint256) private _bookedTo;
-    uint256 private _firstFree;
+    /// @dev The run of each prover's last booking, and of the last booking of all.
+    mapping(address prover => uint256) private _runOf;
+    uint256 private _lastRun;
 
     modifier onlyStateUpdate() {
         if (msg.sender != address(_state)) revert IStateUpdate.ST12_OnlyStateUpdate();
@@ -71,12 +73,15 @@ contract Bookings is IBookings {
     /// @param tip Number of the proven tip.
     /// @return The booking.
     function book(address sender, address prover, uint256 tip) external onlyStateUpdate returns (Booking memory) {
-        uint256 current = tip / _runBlocks;
+        uint256 current = tip / _runBlocks + 1;
         // Only the prover may book, or a rival could keep a dead one in line.
         if (!_sendsFor(sender, prover)) revert IStateUpdate.ST12_NotTheProver(prover);
         if (!_provers.isRegistered(prover)) revert IStateUpdate.ST12_NotRegistered(prover);
-        if (_bookedTo[prover] > current) revert IStateUpdate.ST12_AlreadyBooked(_bookedTo[prover] * _runBlocks);
-        return _book(prover, current, false);
+        if (_runOf[prover] >= current) revert IStateUpdate.ST12_AlreadyBooked(_runOf[prover] * _runBlocks);
+        // The idle clock runs while a checkpoint waits.
+        uint256 run = Math.max(_lastRun + 1, _state.idleSince() == 0 ? current : current + 1);
+        uint256 first = Math.min(_firstInLine(current), run);
+        return _book(run, prover, _earnerAmong(first, run), false);
     }
 
     /// @notice Refuses an update unless its sender's time has come.
@@ -94,21 +99,23 @@ contract Bookings is IBookings {
         // Times and block numbers have at most 64 bits.
         unchecked {
             if (block.timestamp >= since + _idleFallback) return earned;
-            uint256 run = tip / _runBlocks;
-            uint256 lastBlock = (run + 1) * _runBlocks;
+            uint256 run = tip / _runBlocks + 1;
+            uint256 lastBlock = run * _runBlocks;
             if (toNumber > lastBlock && _provers.count() != 0) revert IStateUpdate.ST12_BeyondRun(lastBlock);
             address leader = _registeredLeaderOf(run);
             bool leads = sender == leader && leader != address(0);
             if (!leads) leads = _requireTime(sender, leader, run, _leadEnd(tip, since, updatedAt));
-            if (leads && toNumber == lastBlock) return _book(leader, run, true);
+            if (!leads || toNumber != lastBlock) return earned;
+            uint256 next = _lastRun + 1;
+            return _book(next, leader, _standIn(_drawn(run + 1, next), leader), true);
         }
     }
 
     /// @inheritdoc IBookings
     function line(uint256 skipped, uint256 most) external view returns (Booking[] memory page, uint256 length) {
         (, uint64 tip) = _state.tip();
-        uint256 first = _firstInLine(tip / _runBlocks);
-        length = Math.zeroFloorSub(_firstFree, first);
+        uint256 first = _firstInLine(tip / _runBlocks + 1);
+        length = Math.zeroFloorSub(_lastRun + 1, first);
         page = new Booking[](Math.min(Math.zeroFloorSub(length, skipped), most));
         for (uint256 i; i < page.length; ++i) {
             uint256 run = first + skipped + i;
@@ -116,24 +123,28 @@ contract Bookings is IBookings {
         }
     }
 
-    /// @dev The provers that are ahead in the line take turns as deputy.
-    function _book(address prover, uint256 current, bool isEarned) private returns (Booking memory) {
-        // Runs have at most 64 bits, and the line begins at or before the first free one.
-        unchecked {
-            uint256 first = isEarned ? current + 1 : _firstInLine(current);
-            uint256 run = Math.max(_firstFree, current + 1);
-            uint256 deputyRun = run == first ? 0 : _standIn(first + run % (run - first), prover);
-            _entries[run] = Entry({leader: prover, deputyRun: SafeCastLib.toUint64(deputyRun), isEarned: isEarned});
-            _bookedTo[prover] = _firstFree = run + 1;
-            return _bookingOf(run, prover, deputyRun);
-        }
+    function _book(uint256 run, address prover, uint256 deputyRun, bool isEarned) private returns (Booking memory) {
+        _entries[run] = Entry({leader: prover, deputyRun: SafeCastLib.toUint64(deputyRun), isEarned: isEarned});
+        _runOf[prover] = _lastRun = run;
+        return _bookingOf(run, prover, deputyRun);
     }
 
-    /// @dev A prover that has not earned its booking passes the role on to its own deputy. Otherwise provers that book
-    /// and never work would be each other's deputies.
-    function _standIn(uint256 drawn, address prover) private view returns (uint256) {
+    /// @dev The deputy for a prover that books by itself, and so may be one that never works. Only provers that have
+    /// just settled a run count, if there are any. Each round of the line takes the next, so that all get equal parts.
+    function _earnerAmong(uint256 first, uint256 run) private view returns (uint256) {
+        uint256[SCANNED] memory earned;
+        uint256 count;
+        for (uint256 each = Math.max(first, Math.zeroFloorSub(run, SCANNED)); each < run; ++each) {
+            if (_entries[each].isEarned) earned[count++] = each;
+        }
+        return count == 0 ? _drawn(first, run) : earned[run / (run - first + 1) % count];
+    }
+
+    /// @dev The deputy for a leader that has just settled. A scan would cost each update gas. So a drawn prover that
+    /// has not earned its booking passes the role on to its own deputy.
+    function _standIn(uint256 drawn, address leader) private view returns (uint256) {
         Entry storage entry = _entries[drawn];
-        if (entry.isEarned || entry.deputyRun == 0 || _entries[entry.deputyRun].leader == prover) return drawn;
+        if (entry.isEarned || entry.deputyRun == 0 || _entries[entry.deputyRun].leader == leader) return drawn;
         return entry.deputyRun;
     }
 
@@ -164,7 +175,7 @@ contract Bookings is IBookings {
     function _bookingOf(uint256 run, address leader, uint256 deputyRun) private view returns (Booking memory) {
         // The line ends at most one run for each prover beyond the tip.
         unchecked {
-            uint64 lastBlock = SafeCastLib.toUint64((run + 1) * _runBlocks);
+            uint64 lastBlock = SafeCastLib.toUint64(run * _runBlocks);
             return Booking({leader: leader, deputy: _entries[deputyRun].leader, lastBlock: lastBlock});
         }
     }
@@ -176,6 +187,14 @@ contract Bookings is IBookings {
 
     function _sendsFor(address sender, address prover) private view returns (bool) {
         return sender == prover || sender == _state.senderOf(prover);
+    }
+
+    /// @dev The bookings from `first` on that are ahead of a run take turns. Zero if there is none.
+    function _drawn(uint256 first, uint256 run) private pure returns (uint256) {
+        // The line begins at or before the run.
+        unchecked {
+            return run == first ? 0 : first + run % (run - first);
+        }
     }
 
     /// @dev Flags count from `signalIdle` on, and bonuses from `targetLag` on. Leader and deputy must not get there by

@@ -14,7 +14,7 @@ contract BookingsTest is BookedRuns {
     function test_ST12_aBookingTakesTheFirstFreeRun() public {
         enroll(FOURTH, 1);
         vm.expectEmit(true, true, true, true, address(state));
-        emit I.RunBooked(FOURTH, FIRST, 40);
+        emit I.RunBooked(FOURTH, THIRD, 40);
         book(FOURTH);
         (IBookings.Booking[] memory page, uint256 length) = state.bookings().line(2, 1);
         vm.assertEq(length, 4);
@@ -25,7 +25,16 @@ contract BookingsTest is BookedRuns {
         vm.assertEq(page.length, 0);
     }
 
-    function test_ST12_noBookingTakesTheRunAfterTheTip() public {
+    function test_ST12_theRunAfterTheTipCanBeBookedWhileNothingIsProvable() public {
+        settle(8, 12, FIRST);
+        lead(LEAD);
+        vm.expectEmit(true, true, true, true, address(state));
+        emit I.RunBooked(SECOND, address(0), 16);
+        book(SECOND);
+        _cannotBook(SECOND, SECOND, abi.encodeWithSelector(I.ST12_AlreadyBooked.selector, 16));
+    }
+
+    function test_ST12_noBookingTakesARunForWhichACheckpointWaits() public {
         lead(LEAD);
         extend(16);
         vm.expectEmit(true, true, true, true, address(state));
@@ -42,7 +51,7 @@ contract BookingsTest is BookedRuns {
         assertLine(line(FIRST, SECOND, THIRD));
         I.Update memory update = unproven(15, 16);
         vm.expectEmit(true, true, true, true, address(state));
-        emit I.RunBooked(FIRST, SECOND, 40);
+        emit I.RunBooked(FIRST, THIRD, 40);
         submitAs(FIRST, update);
         assertLine(line(SECOND, THIRD, FIRST));
     }
@@ -105,19 +114,39 @@ contract BookingsTest is BookedRuns {
         vm.assertEq(asDeputyOfFirst[2], 2);
     }
 
-    function test_ST12_aProverThatHasOnlyBookedPassesTheDeputysRoleOn() public {
+    function test_ST12_aProverThatOnlyBooksGetsEachWorkingProverAsItsDeputy() public {
+        enroll(FOURTH, 2);
+        book(FOURTH);
+        book(address(0xB4));
+        extend(200);
+        uint256[5] memory roles;
+        for (uint64 run = 1; run < 21; ++run) {
+            (IBookings.Booking[] memory line_,) = state.bookings().line(0, 5);
+            (address leader, address deputy) = (line_[0].leader, line_[0].deputy);
+            if (leader <= THIRD) {
+                settle(8 * run, 8 * run + 8, leader);
+                continue;
+            }
+            if (run > 5) ++roles[uint160(deputy) - uint160(FIRST)];
+            vm.warp(block.timestamp + LEAD + DEPUTY);
+            settle(8 * run, 8 * run + 8, SUBMITTER);
+            book(leader);
+        }
+        vm.assertEq(abi.encode(roles), abi.encode(2, 2, 2, 0, 0));
+    }
+
+    function test_ST12_aDrawnProverThatHasNotEarnedItsBookingPassesTheRoleOn() public {
         extend(24);
-        settle(8, 16, FIRST);
-        I.Update memory update = unproven(16, 24);
-        // The draw falls on the earned booking of the first prover, whose own deputy is the second.
+        I.Update memory update = unproven(8, 16);
+        // The draw falls on the third prover, which stays because its own deputy is the new leader.
+        vm.expectEmit(true, true, true, true, address(state));
+        emit I.RunBooked(FIRST, THIRD, 40);
+        submitAs(FIRST, update);
+        update = unproven(16, 24);
+        // And now it passes the role on.
         vm.expectEmit(true, true, true, true, address(state));
         emit I.RunBooked(SECOND, FIRST, 48);
         submitAs(SECOND, update);
-        enroll(FOURTH, 1);
-        // The draw falls on the third prover, which has settled nothing yet.
-        vm.expectEmit(true, true, true, true, address(state));
-        emit I.RunBooked(FOURTH, FIRST, 56);
-        book(FOURTH);
     }
 
     function test_ST12_proversBookAgainAfterATurn() public {
@@ -188,7 +217,7 @@ contract BookingsTest is BookedRuns {
         }
         for (uint64 run; run < 7; ++run) {
             extend(8 * run + 8);
-            settle(8 * run, 8 * run + 8, address(uint160(FIRST) + (run + 2) % 3));
+            settle(8 * run, 8 * run + 8, address(uint160(FIRST) + run % 3));
         }
         return vm.snapshotGasLastCall("Bookings", name);
     }

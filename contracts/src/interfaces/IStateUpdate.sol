@@ -274,7 +274,8 @@ interface IStateUpdate {
     /// @param update The transition and its proof.
     function submitOrRevert(Update calldata update) external;
 
-    /// @notice Books the first free run after the present one (ST-12). A successor begins without bookings.
+    /// @notice Books the first free run (ST-12), but not one for which a checkpoint waits. A successor begins without
+    /// bookings.
     /// @param prover The caller, or a prover that has named the caller as its sender.
     function book(address prover) external;
 

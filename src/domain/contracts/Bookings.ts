@@ -1,8 +1,8 @@
 /**
  * The line of booked runs (ST-12): the pure `Bookings`, which explains the rule.
  *
- * Example, with runs of 8 blocks and the tip at block 3. A books blocks 9 to 16, because the present run cannot be
- * booked. B books 17 to 24, and A is its deputy. When A settles block 16, it gets 25 to 32, with B as its deputy.
+ * Example, with runs of 8 blocks and the tip at block 3. A checkpoint waits, so the present run cannot be booked, and A
+ * gets blocks 9 to 16. B books 17 to 24, with A as its deputy. When A settles block 16, it gets 25 to 32.
  */
 import { Schema } from "effect"
 import { Address } from "../Hash.ts"
@@ -33,24 +33,35 @@ export const bookingBy = <B extends Booking>(line: ReadonlyArray<B>, prover: Add
 }
 
 /** The place in the line from which a run's deputy is drawn. */
-const drawnPlace = (lastBlock: number, size: number, ahead: number): number => (lastBlock / size - 1) % ahead
+const drawnPlace = (lastBlock: number, size: number, ahead: number): number => lastBlock / size % ahead
+
+/** A prover that books by itself gets its deputy from so many of the last bookings. */
+const scanned = 16
+
+const deputyFor = (ahead: ReadonlyArray<StoredBooking>, booking: Omit<StoredBooking, "deputy">, size: number): Address | null => {
+  const { isEarned, lastBlock, leader } = booking
+  const drawn = ahead[drawnPlace(lastBlock, size, ahead.length)]
+  if (drawn === undefined) return null
+  if (isEarned) return drawn.isEarned || drawn.deputy === leader ? drawn.leader : drawn.deputy ?? drawn.leader
+  const earned = ahead.slice(-scanned).filter((each) => each.isEarned)
+  const round = Math.floor(lastBlock / size / (ahead.length + 1))
+  return (earned[round % earned.length] ?? drawn).leader
+}
 
 /**
  * The booking that a prover gets next.
  *
  * @param ahead the line, without the run that the prover is just settling
- * @param present the last block of the run after the tip
+ * @param earliest the last block of the first run that it may get
  */
 export const nextBooking = (
   ahead: ReadonlyArray<StoredBooking>,
   { isEarned, leader }: Pick<StoredBooking, "isEarned" | "leader">,
-  present: number,
+  earliest: number,
   size: number
 ): StoredBooking => {
-  const lastBlock = (ahead.at(-1)?.lastBlock ?? present) + size
-  const drawn = ahead[drawnPlace(lastBlock, size, ahead.length)]
-  const passesOn = drawn !== undefined && !drawn.isEarned && drawn.deputy !== null && drawn.deputy !== leader
-  return { leader, deputy: passesOn ? drawn.deputy : drawn?.leader ?? null, lastBlock, isEarned }
+  const lastBlock = ahead.length === 0 ? earliest : ahead.at(-1)!.lastBlock + size
+  return { leader, deputy: deputyFor(ahead, { isEarned, lastBlock, leader }, size), lastBlock, isEarned }
 }
 
 /**

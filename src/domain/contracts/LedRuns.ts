@@ -13,7 +13,7 @@ import { rulesOf } from "./MarketRules.ts"
 import { isRegistered } from "./Provers.ts"
 import { type Refusal, refuse } from "./Refusal.ts"
 import type { Office } from "./Succession.ts"
-import { runningAt } from "./Turns.ts"
+import { idleClock, runningAt } from "./Turns.ts"
 import type { Chain } from "./Update.ts"
 
 /** The bookings as L1 shows them. */
@@ -55,7 +55,9 @@ export const book = (chain: Chain, prover: Address, sender: Address): Result.Res
   if (!isRegistered(provers, prover)) return refuse("ST12_NotRegistered", prover)
   const held = bookingBy(line, prover)
   if (held !== undefined) return refuse("ST12_AlreadyBooked", BigInt(held.lastBlock))
-  const booking = nextBooking(line, { leader: prover, isEarned: false }, endOfRun(tip.number + 1, size), size)
+  const isProvable = idleClock(chain).since !== 0n
+  const earliest = endOfRun(tip.number + 1, size) + (isProvable ? size : 0)
+  const booking = nextBooking(line, { leader: prover, isEarned: false }, earliest, size)
   const { effects, state } = withBooking(office, booking)
   return Result.succeed({ state: { ...chain, office: state }, effects })
 }
@@ -95,5 +97,6 @@ export const requireLead = (
   const isAllowed = leads || now >= endsAt || (deputy !== undefined && hasTurn(deputy.prover))
   if (!isAllowed) return refuse("ST12_NotYourRun", leader, endsAt)
   if (!leads || toNumber < lastBlock || line[0]?.leader !== leader) return Result.succeed(passed)
-  return Result.succeed(withBooking(passed.state, nextBooking(ahead, { leader, isEarned: true }, lastBlock, updateBlocks)))
+  const earned = nextBooking(ahead, { leader, isEarned: true }, lastBlock + updateBlocks, updateBlocks)
+  return Result.succeed(withBooking(passed.state, earned))
 }

@@ -160,6 +160,8 @@ export class Leaders {
       if (2 * paid > proofs) help.delete(leader)
       return
     }
+    // Only the deputy's proofs have a claim. A rival could outrun any others, and so frame a slow leader.
+    if (!this.rules.rotates && this.deputyOf(number) !== this.#me) return
     const before = help.get(leader) ?? noHelp
     help.set(leader, { paid: before.paid + paid, proofs: before.proofs + proofs })
   }

@@ -363,6 +363,13 @@ describe("OC-6: led runs", () => {
     ["may not have sent the update, because its lead was over", 0, lead, []]
   ])("the node judges a leader that %s", (_, paid, now, shunned) => expect(helped(paid, now).shunned).toEqual(shunned))
 
+  it("only the deputy judges a leader, because a rival can outrun the other helpers", () => {
+    const planner = led([bob, carol, me])
+    for (let from = 0; from < 8; from++) planner.add(by(from, me), 2 * minute, true)
+    settle(planner, 8, 3 * minute, { provers: [stranger], ownLeaves: 0 })
+    expect(planner.shunned).toEqual([])
+  })
+
   it("the node does without a shunned leader's proofs under any name, and proves its run only when the lead is over", () => {
     const planner = helped(0)
     grow(planner, 9, lead)

@@ -40,7 +40,7 @@ it.each([1, 2, 3, 5])("ST-12: a node foresees the bookings that %i leaders earn 
   let line = first
   for (let run = 0; run < 12; run++) {
     const [{ lastBlock, leader }, ...ahead] = line
-    const earned = nextBooking(ahead, { leader, isEarned: true }, lastBlock, 8)
+    const earned = nextBooking(ahead, { leader, isEarned: true }, lastBlock + 8, 8)
     expect(earned).toMatchObject(expectedBooking(first, 8, earned.lastBlock - 7))
     line = [...ahead, earned]
   }
