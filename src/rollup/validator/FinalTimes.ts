@@ -138,17 +138,33 @@ export class FinalTimes {
     return this.#sql`INSERT INTO final_time ${this.#sql.insert(note)}`
   }
 
-  /** After a rollback or a new genesis, all notes go. A node that is only behind keeps them. */
+  /** After a rollback or a new genesis, the notes of dropped blocks go. A node that is only behind keeps them. */
   readonly #newestOnChain = Effect.fnUntraced(function*(this: FinalTimes, final: Block): Step<Note | undefined> {
     const sql = this.#sql
     const [newest] = yield* sql<Note>`SELECT * FROM final_time ORDER BY height DESC LIMIT 1`
     if (newest === undefined) return undefined
-    const same = final.height <= newest.height ? final : yield* Effect.catchIf(
-      this.#block(newest.height),
-      ({ code }) => code !== "SourceDown",
-      () => Effect.undefined
-    )
+    const same = final.height <= newest.height ? final : yield* this.#blockIfAny(newest.height)
     const isOnChain = same?.height === newest.height ? same.hash === newest.hash : madeAt(final) <= newest.made
-    return isOnChain ? newest : yield* Effect.as(sql`DELETE FROM final_time`, undefined)
+    return isOnChain ? newest : yield* this.#dropReplaced(final)
   })
+
+  /** Returns the newest note that is left. A block's hash covers all before it, so this bisects. */
+  readonly #dropReplaced = Effect.fnUntraced(function*(this: FinalTimes, final: Block): Step<Note | undefined> {
+    const sql = this.#sql
+    const notes = yield* sql<Note>`SELECT * FROM final_time WHERE height <= ${final.height} ORDER BY height`
+    let [kept, dropped] = [0, notes.length]
+    while (kept < dropped) {
+      const middle = (kept + dropped) >> 1
+      const { hash, height } = notes[middle]!
+      if ((yield* this.#blockIfAny(height))?.hash === hash) kept = middle + 1
+      else dropped = middle
+    }
+    const newest = notes[kept - 1]
+    yield* sql`DELETE FROM final_time WHERE height > ${newest?.height ?? -1}`
+    return newest
+  })
+
+  #blockIfAny(height: number): Effect.Effect<Block | undefined, SourceFault> {
+    return Effect.catchIf(this.#block(height), ({ code }) => code !== "SourceDown", () => Effect.undefined)
+  }
 }

@@ -13,11 +13,12 @@ class Node {
   made = [0]
   unfinal = 0
   fork = ""
+  forksAt = 0
   /** The first block that L1 has not settled. */
   unsettled = 1
   finalHeight = Effect.sync(() => this.made.length - 1 - this.unfinal)
   head = Effect.suspend(() => this.block(this.made.length - 1))
-  block = (height) => Effect.succeed({ height, hash: this.fork + height, timestamp: BigInt(60 * this.made[height]) })
+  block = (height) => Effect.succeed({ height, hash: (height < this.forksAt ? "" : this.fork) + height, timestamp: BigInt(60 * this.made[height]) })
 }
 
 const test = (name, body) =>
@@ -85,6 +86,13 @@ test("the blocks after a rollback do not inherit the times of the dropped ones",
   Object.assign(node, { made: node.made.slice(0, 10), fork: "new " })
   yield* pass(3)
   assert.deepStrictEqual([yield* finalAt(1), yield* finalAt(12), yield* finalAt(13)], [1, 63, undefined])
+})
+
+test("the blocks before a rollback keep their times", function*({ finalAt, look, node, pass }) {
+  yield* pass(20)
+  Object.assign(node, { made: [...node.made.slice(0, 10), 20.5], fork: "new ", forksAt: 10 })
+  yield* look
+  assert.deepStrictEqual([yield* finalAt(5), yield* finalAt(9), yield* finalAt(10)], [5, 9, 20])
 })
 
 test("a batched block waits, also if the node goes down before the next look", function*({ node, open, pass }) {
