@@ -121,10 +121,10 @@ describe("ST-12, OC-7: bookings", () => {
       const second = yield* startSharing(1, { blocksPerUpdate: 4 })
       yield* lineIs(0, 1)
       yield* Effect.andThen(first.stop, first.start)
-      yield* settledTo(12)
+      yield* settledTo(8)
       yield* second.stop
       yield* settledTo(32)
-      assert.deepStrictEqual((yield* updates).slice(1, 8), [[0, 8], [1, 12], [0, 16], [0, 20], [0, 24], [0, 28], [0, 32]])
+      assert.deepStrictEqual((yield* updates).slice(0, 8), [[0, 4], [1, 8], [0, 12], [0, 16], [0, 20], [0, 24], [0, 28], [0, 32]])
       assert.deepStrictEqual(yield* line, [0])
       yield* second.start
       yield* until("it settles a run again", Effect.map(updates, (all) => all.slice(8).some(([by]) => by === 1)), { every: "5 seconds" })
