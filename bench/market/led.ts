@@ -39,7 +39,9 @@ const players: ReadonlyArray<PlayerName> = [
   "snipes",
   "obstructs",
   "only-settles",
-  "settles-late"
+  "settles-late",
+  "drags",
+  "baits"
 ]
 
 const withLedRuns = (usual: Setting): Setting => {

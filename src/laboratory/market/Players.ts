@@ -29,6 +29,15 @@ export interface Player {
   readonly claimsFalsely?: boolean
   /** It settles just before another prover may, so that the next leader has little time. */
   readonly settlesLate?: boolean
+  /**
+   * If it is the next run's deputy, it prolongs its lead with a partial update, and prepares that run's update.
+   * The next leader then has only the time that it gets in a backlog.
+   */
+  readonly drags?: boolean
+  /** It proves its runs in secret, and settles them just after the time until which its helpers would blame it. */
+  readonly baits?: boolean
+  /** Its further accounts never work, and book only when its first account would be their deputy. */
+  readonly hasDecoys?: boolean
   readonly provesNothing?: boolean
   readonly settlesNothing?: boolean
   /** It books again at once after any number of missed runs. */
@@ -68,6 +77,9 @@ const all = {
   "snipes": { ...pushes, takes: "late" },
   "obstructs": { ...pushes, takes: "late", claimsFalsely: true, settlesLate: true },
   "settles-late": { ...pushes, takes: "all", settlesLate: true },
+  "drags": { ...pushes, drags: true },
+  "baits": { ...pushes, replacesOneIn: 1, baits: true },
+  "picks-deputy": { ...pushes, registrations: 2, hasDecoys: true },
   "only-settles": { ...pushes, provesNothing: true },
   "only-books": { neverRests: true, provesNothing: true, settlesNothing: true },
   "registers-twice": { registrations: 2 },

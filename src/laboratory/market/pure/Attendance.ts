@@ -1,7 +1,10 @@
 /**
  * Registrations, departures and bookings in the pure engine. The node's own `wantsBooking` decides who books.
  */
+import { Result } from "effect"
+import { book } from "../../../domain/contracts/LedRuns.ts"
 import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import type { Address } from "../../../domain/Hash.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
 import { wantsBooking } from "../../../domain/settling/Booking.ts"
 import { modelGas } from "../../ModelTransaction.ts"
@@ -38,6 +41,11 @@ export class Attendance {
     this.#books.post(sender, "gas", second, this.#chain.costOf(modelGas({ kind: joins ? "join" : "leave" })))
   }
 
+  /** The deputy that a prover would get if it booked now. */
+  #deputyFor({ address }: Prover): Address | null | undefined {
+    return Result.getOrUndefined(book(this.#chain.state, address, address))?.state.office.bookings?.at(-1)?.deputy
+  }
+
   #book(prover: Prover): void {
     const { address: me, group } = prover
     const { at: now, misses, rota: { assignment, bookings }, second, state: { parameters, tip } } = this.#chain
@@ -47,6 +55,7 @@ export class Attendance {
     if (!(prover.canSend || hasRun) || tip.updatedAt === now) return
     const facts = { assignment, bookings, me, now, misses: group.player.neverRests ? [] : misses }
     if (!wantsBooking(rulesOf(parameters), facts)) return
+    if (prover.isDecoy && this.#deputyFor(prover) !== group.accounts[0]!.address) return
     const transaction: Weight = { kind: "book", gas: modelGas({ kind: "book", prover: me }), worth: null }
     const bid = prover.offer(transaction)
     if (bid === undefined) return

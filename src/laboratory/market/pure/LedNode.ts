@@ -54,14 +54,24 @@ export class LedNode implements Proofs {
     return this.#hasWorker && !this.#leaders.isBusy(chain.state.tip.number, ledger.head)
   }
 
+  get holdsBack(): boolean {
+    const { second, state: { tip } } = this.#world.chain
+    if (this.#drags(tip.number + 1)) return second < this.#aloneUntil - slot
+    if (!this.#player.baits || !this.#leads(tip.number + 1)) return false
+    return 1_000 * second < this.#leaders.endsAt(this.#workOf(tip.number + 1))
+  }
+
   proofOf(number: number): BlockProof | undefined {
     return this.#made.get(number)
   }
 
   provenFromTip(most: number): ReadonlyArray<BlockProof> {
-    const { chain } = this.#world
-    while (this.#chosen.length < most) {
-      const proof = this.#choose(chain.state.tip.number + 1 + this.#chosen.length)
+    const { chain, market } = this.#world
+    const tip = chain.state.tip.number
+    // The lead begins anew with the run's last checkpoint.
+    const firstPart = this.#drags(tip + 1) ? this.#leaders.endOf(tip + 1) - market.rollup.checkpointInterval - tip : 0
+    while (this.#chosen.length < (firstPart > 0 ? firstPart : most)) {
+      const proof = this.#choose(tip + 1 + this.#chosen.length)
       if (proof === undefined) break
       this.#chosen.push(proof)
     }
@@ -71,7 +81,7 @@ export class LedNode implements Proofs {
   work(): void {
     const [{ chain: { second, state }, ledger }, { group }] = [this.#world, this.#prover]
     this.#followRota()
-    if (group.isAway(second) || this.#player.provesNothing) return
+    if (group.isAway(second) || this.#player.provesNothing || this.#prover.isDecoy) return
     for (; this.#nextBlock <= ledger.head; this.#nextBlock++) {
       if (this.#made.has(this.#nextBlock)) continue
       this.#open[this.#leads(this.#nextBlock) ? "own" : "others"].add(this.#nextBlock)
@@ -127,6 +137,11 @@ export class LedNode implements Proofs {
     return this.#leaders.deputyOf(number) === this.#prover.address
   }
 
+  /** Whether the player prolongs its lead of a block's run. */
+  #drags(number: number): boolean {
+    return this.#player.drags === true && this.#leads(number) && this.#isDeputy(this.#leaders.endOf(number) + 1)
+  }
+
   /** Whether a prover has begun a block in public. */
   #isBegunBy(prover: Address | undefined, number: number): boolean {
     return this.#gossip.get(number)?.some(({ name }) => name === prover) ?? false
@@ -135,6 +150,7 @@ export class LedNode implements Proofs {
   /** Whether the player settles no other prover's proof of a block. */
   #replaces(number: number): boolean {
     const { replacesOneIn } = this.#player
+    if (this.#drags(number - this.#leaders.rules.updateBlocks)) return true
     if (replacesOneIn === undefined || number % replacesOneIn !== 0) return false
     if (this.#leads(number)) return true
     // As a deputy, it prepares to settle alone a run whose leader shows no work.
@@ -179,12 +195,12 @@ export class LedNode implements Proofs {
 
   #prove(number: number, beginsAt: number): void {
     const [{ chain, ledger, market }, prover] = [this.#world, this.#prover]
-    const { changesNames, isAlone, takes } = this.#player
+    const { baits, changesNames, isAlone, takes } = this.#player
     const block = ledger.block(number)
     const from = Math.max(beginsAt, block.second, chain.second - slot)
     const proof = proofBy(prover, block, prover.prove(market.provingTime(number, block.proverGas), from))
     this.#made.set(number, proof)
-    if (isAlone || (takes === "late" && !this.#leads(number))) return
+    if (isAlone || (this.#leads(number) ? baits : takes === "late")) return
     // The zero address has no bond and never leads, so it stands for any new account.
     const name = changesNames ? zeroAddress : prover.address
     this.#gossip.set(number, [...this.#gossip.get(number) ?? [], { name, proof }])

@@ -68,7 +68,10 @@ const waitingOf = ({ number, second }: Block): WaitingBlock => ({ number, seenAt
 type Start = "started" | "busy" | "unwanted"
 
 /** What the engine needs of the proofs of some provers. */
-export type Proofs = Pick<Network, "hasTimeForTurn" | "proofOf" | "provenFromTip" | "settle" | "work">
+export type Proofs = Pick<Network, "hasTimeForTurn" | "proofOf" | "provenFromTip" | "settle" | "work"> & {
+  /** Whether a player keeps a finished update for later. */
+  readonly holdsBack?: boolean
+}
 
 export class Network {
   /** Whether a redundant proof may begin now. */

@@ -52,6 +52,10 @@ export class Prover {
     }
   }
 
+  get isDecoy(): boolean {
+    return this.group.player.hasDecoys === true && this.address !== this.group.accounts[0]!.address
+  }
+
   /** Whether it can have a transaction in this L1 block. */
   get canSend(): boolean {
     return this.#chain.second >= this.#confirmedAt && !this.group.isAway(this.#chain.second)

@@ -153,8 +153,10 @@ export class Race {
     const { lead } = rollup
     const mayBegin = lead === undefined || player.assemblesAhead || lead.deputy?.prover === address ||
       wasKnown(allowedFrom(lead, address))
+    // A run's start is known beforehand, so a changed node need not wait for the update before it.
+    const knowsTip = player.drags === true || wasKnown(rollup.updatedAt)
     return {
-      proven: mayBegin && wasKnown(rollup.updatedAt) ? Array.takeWhile(proven, ({ doneAt }) => doneAt <= provenBy) : [],
+      proven: mayBegin && knowsTip ? Array.takeWhile(proven, ({ doneAt }) => doneAt <= provenBy) : [],
       rollup: { ...rollup, open: rollup.open.filter(({ registeredAt }) => wasKnown(registeredAt)) }
     }
   }
@@ -163,7 +165,7 @@ export class Race {
     const { policy, provers } = settler
     const { second } = this.#chain
     const { isAway, player } = provers[0]!.group
-    if (second < settler.restsUntil || isAway(second) || player.settlesNothing) return []
+    if (second < settler.restsUntil || isAway(second) || player.settlesNothing || provers[0]!.isDecoy) return []
     const { proven, rollup } = this.#knownAtStart(settler, present)
     const wantsRaiseOf = provers.every(({ wantsRaise }) => wantsRaise) ? multiplierNow(this.#chain) : undefined
     const facts = { now: 1_000 * second, rollup, heaviest: proven.map(({ piece }) => piece), wantsRaiseOf }
@@ -174,7 +176,7 @@ export class Race {
       const { atAnyPrice, memory, step } = decideSettling(settler.memory, facts, { ...policy, me })
       settler.memory = memory
       if (rollup.lead?.deputy?.prover === me) this.#noteReady(deciding[0]!, memory)
-      if (step._tag !== "Submit" || step.waits !== undefined) return []
+      if (step._tag !== "Submit" || step.waits !== undefined || settler.network.holdsBack) return []
       const proofs = proven.slice(0, step.plan.pieces.length)
       const creditsOf = remembered((blocks: number) => this.#creditsOf(step, proofs.slice(0, blocks)), String)
       return [{ settler, provers: deciding, plan: step.plan, atAnyPrice, proofs, creditsOf }]
