@@ -99,11 +99,16 @@ const threeDead: Part = Effect.fnUntraced(function*(usual) {
   return [wait, ...yield* rowsOf("3 dead", seat)]
 })
 
-/** A known limit, so it has no bars. In a backlog a leader has three minutes, and only the seat's proof for L1 fits. */
-const backlog: Part = (usual, fees) => {
+/** The proof for L1 takes four minutes. */
+const withSlowProof = (usual: Setting): Setting => {
   const proving = { ...usual.scenario.proving, encodeTime: Duration.minutes(4) }
+  return { ...usual, scenario: { ...usual.scenario, proving } }
+}
+
+/** A known limit, so it has no bars. */
+const backlog: Part = (usual, fees) => {
   const outages = { seat: { speed: 4 }, shocks: twice({ for: "2 hours", outage: "all" }) }
-  const rows = partOf("faster after outages", () => outages)({ ...usual, scenario: { ...usual.scenario, proving } }, fees)
+  const rows = partOf("faster after outages", () => outages)(withSlowProof(usual), fees)
   return Effect.map(rows, (all) => all.map(withoutBar))
 }
 
@@ -135,6 +140,7 @@ export const ledParts: Readonly<Record<string, Part>> = {
   "led-spikes": partOf("spikes", (usual) => ({ others: [poor(usual)], shocks: twice({ for: "3 hours", baseFee: 25 }) })),
   // The seat's three provers deviate together. A profit is that of one of them, so a gain is that for each bond.
   "led-bonds": partOf("3 bonds", (usual) => ({ seat: { count: 3 }, others: mixedField(usual) })),
+  "led-slow-proof": (usual, fees) => partOf("slow proof for L1", () => ({}))(withSlowProof(usual), fees),
   "led-march": march,
   "led-backlog": backlog,
   "led-engines": engines

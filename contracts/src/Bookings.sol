@@ -19,9 +19,10 @@ import {IStateUpdate} from "./interfaces/IStateUpdate.sol";
 ///   and a booking never moves. So no booking makes a pending update revert.
 /// - Name the leader as `submitter` of its own proofs. The rule checks the transaction's sender instead.
 /// - Wait for a backlog, and settle everything at once. No update may cross the end of a run, and the next leader gets
-///   at least an eighth of `leadTime`.
-/// - Prolong its lead with small updates. The eighth counts only at the start of a run.
-/// - Make a rival miss its run. The rival books again at once, and gets the place that it would have had.
+///   at least a quarter of `leadTime`. That counts only at the start of a run.
+/// - Settle late and in parts, and take the next run as its deputy. The next leader still has that quarter, which is
+///   enough unless its proof for L1 takes longer.
+/// - Make a rival miss its run. The rival may book again at once, and gets the place that it would have had.
 /// - Book, and take the bond out. A prover that has left is neither leader nor deputy.
 /// - Stall the rollup with absent leaders. The rule ends in a turn, and for a checkpoint as old as `idleFallback`.
 contract Bookings is IBookings {
@@ -32,7 +33,8 @@ contract Bookings is IBookings {
         bool isEarned;
     }
 
-    uint256 private constant LEAD_DIVISOR = 8;
+    uint256 private constant BACKLOG_DIVISOR = 4;
+    uint256 private constant DEPUTY_DIVISOR = 8;
     /// @dev Bounds the gas of a booking.
     uint256 private constant SCANNED = 16;
 
@@ -64,7 +66,7 @@ contract Bookings is IBookings {
         (_state, _provers) = (IStateUpdate(msg.sender), provers);
         (_leadTime, _runBlocks, _idleFallback) = (leadTime, rules.updateBlocks, parameters.idleFallback);
         uint256 room = Math.min(_roomBefore(rules.signalIdle, leadTime), _roomBefore(parameters.targetLag, leadTime));
-        deputyTime = SafeCastLib.toUint32(Math.min(leadTime / LEAD_DIVISOR, room));
+        deputyTime = SafeCastLib.toUint32(Math.min(leadTime / DEPUTY_DIVISOR, room));
     }
 
     /// @notice Gives the first free run to a registered prover that holds no unsettled one.
@@ -168,12 +170,12 @@ contract Bookings is IBookings {
     }
 
     function _leadEnd(uint256 tip, uint256 since, uint256 updatedAt) private view returns (uint256) {
-        uint256 earliest = tip % _runBlocks == 0 ? updatedAt + _leadTime / LEAD_DIVISOR : 0;
+        uint256 earliest = tip % _runBlocks == 0 ? updatedAt + _leadTime / BACKLOG_DIVISOR : 0;
         return Math.max(since + _leadTime, earliest);
     }
 
     function _bookingOf(uint256 run, address leader, uint256 deputyRun) private view returns (Booking memory) {
-        // The line ends at most one run for each prover beyond the tip.
+        // Each booking costs gas, so the line ends far below 2^64 runs.
         unchecked {
             uint64 lastBlock = SafeCastLib.toUint64(run * _runBlocks);
             return Booking({leader: leader, deputy: _entries[deputyRun].leader, lastBlock: lastBlock});

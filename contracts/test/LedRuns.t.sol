@@ -57,7 +57,7 @@ contract LedRunsTest is BookedRuns {
         vm.warp(BEGIN + 2 hours);
         beyond(unproven(8, 17), 16);
         settle(8, 16, FIRST);
-        refused(unproven(16, 24), SECOND, BEGIN + 2 hours + LEAD / 8 + DEPUTY);
+        refused(unproven(16, 24), SECOND, BEGIN + 2 hours + LEAD / 4 + DEPUTY);
         settle(16, 17, SECOND);
         settle(17, 24, SUBMITTER);
         assertTip(24);

@@ -52,14 +52,16 @@ export interface Lead {
   readonly endsAt: bigint
 }
 
-/** A leader in a backlog, and a deputy, get `leadTime` divided by this number. */
-const leadDivisor = 8
+const deputyDivisor = 8
+
+/** In a backlog, a leader still gets so many seconds from the end of the previous run. */
+export const backlogLeadOf = ({ leadTime = 0, rotates }: MarketRules): number => Math.floor(leadTime / (rotates ? 8 : 4))
 
 /** The deputy's time. It stops short of the times from which flags count (FM-7) and blocks earn a bonus (RW-6). */
 export const deputyTimeOf = (parameters: Pick<ProtocolParameters, "market" | "targetLag">): number => {
   const { leadTime = 0, signalIdle } = rulesOf(parameters)
   const rooms = [signalIdle, parameters.targetLag].map((limit) => limit - leadTime).filter((room) => room > 0)
-  return Math.floor(Math.min(leadTime / leadDivisor, ...rooms.map((room) => room * 3 / 4)))
+  return Math.floor(Math.min(leadTime / deputyDivisor, ...rooms.map((room) => room * 3 / 4)))
 }
 
 /** The lead of the run after the tip. Undefined if any account may settle any blocks. */
@@ -76,7 +78,7 @@ export const leadAt = (
   const lastBlock = endOfRun(tip + 1, updateBlocks)
   const [leader, deputy] = leadersOf(rules, facts, tip + 1)
   if (leader === undefined) return { leader, lastBlock, endsAt: 0n }
-  const earliestEnd = tip % updateBlocks === 0 ? updatedAt + BigInt(leadTime) / BigInt(leadDivisor) : 0n
+  const earliestEnd = tip % updateBlocks === 0 ? updatedAt + BigInt(backlogLeadOf(rules)) : 0n
   const from = max(since + BigInt(leadTime), earliestEnd)
   if (deputy === undefined) return { leader, lastBlock, endsAt: from }
   return { leader, deputy: { prover: deputy, from }, lastBlock, endsAt: from + BigInt(deputyTimeOf(parameters)) }

@@ -14,7 +14,7 @@
  * Example, with a lead of 24 minutes. A leads blocks 65 to 128, and has not begun block 70 after a minute. So its
  * deputy B proves it, and 15 more. A's update pays B for none. B leaves A's later runs alone until block 3,072, where the term ends.
  */
-import { emptyRota, leadersOf, type Rota } from "../contracts/Lead.ts"
+import { deputyTimeOf, emptyRota, leadersOf, type Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
 import type { Address } from "../Hash.ts"
 
@@ -64,13 +64,15 @@ export class Leaders {
   rules: MarketRules
   readonly #me: Address
   readonly #leadTime: number
+  readonly #deputyTime: number
   /** The help that each leader has had in the term that ends with `lastBlock`. */
   #term = { lastBlock: 0, help: new Map<Address, Help>() }
 
-  constructor(me: Address, rules: MarketRules) {
+  constructor(me: Address, rules: MarketRules, targetLag: number) {
     this.#me = me
     this.rules = rules
     this.#leadTime = 1_000 * (rules.leadTime ?? 0)
+    this.#deputyTime = 1_000 * deputyTimeOf({ market: rules, targetLag })
   }
 
   of(number: number): Address | undefined {
@@ -154,14 +156,14 @@ export class Leaders {
     if (leader === this.#me || proofs === 0) return
     if (number > this.#term.lastBlock) this.#term = { lastBlock: this.#termEnd(number), help: new Map() }
     const { help } = this.#term
-    // After the lead, any account may have sent the update, even to frame the leader.
-    if (now >= this.endsAt({ seenAt })) {
-      // The leader needs help after all, and users would wait for each of its runs.
-      if (2 * paid > proofs) help.delete(leader)
-      return
-    }
+    const isDeputy = this.deputyOf(number) === this.#me
+    // Once the run is open, any account may have sent the update, even to frame the leader.
+    const isOpen = now >= this.endsAt({ seenAt }) + (isDeputy ? this.#deputyTime : 0)
+    const neededHelp = isOpen ? 2 * paid > proofs : now >= this.endsAt({ seenAt }) && paid >= proofs
+    // Users would wait for each run of such a leader.
+    if (neededHelp) help.delete(leader)
     // Only the deputy's proofs have a claim. A rival could outrun any others, and so frame a slow leader.
-    if (!this.rules.rotates && this.deputyOf(number) !== this.#me) return
+    if (neededHelp || isOpen || !(isDeputy || this.rules.rotates)) return
     const before = help.get(leader) ?? noHelp
     help.set(leader, { paid: before.paid + paid, proofs: before.proofs + proofs })
   }

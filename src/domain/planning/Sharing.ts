@@ -75,7 +75,7 @@ export class Sharing {
   #standing: Standing = proving
 
   constructor(me: Address, settings: SharingSettings, lateOnL1: LateOnL1, progress: Progress) {
-    this.leaders = settings.ledRuns && new Leaders(me, settings.ledRuns)
+    this.leaders = settings.ledRuns && new Leaders(me, settings.ledRuns, settings.targetLag)
     this.assignees = new Assignees(settings.targetLag)
     this.#me = me
     this.#settings = settings
@@ -187,7 +187,7 @@ export class Sharing {
   follow(rules: MarketRules): boolean {
     const { leadTime = 0 } = rules
     const isNew = leadTime !== (this.leaders?.rules.leadTime ?? 0)
-    if (isNew) this.leaders = leadTime > 0 ? new Leaders(this.#me, rules) : undefined
+    if (isNew) this.leaders = leadTime > 0 ? new Leaders(this.#me, rules, this.#settings.targetLag) : undefined
     else if (this.leaders !== undefined) this.leaders.rules = rules
     return isNew
   }

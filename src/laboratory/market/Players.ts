@@ -34,7 +34,7 @@ export interface Player {
    * The next leader then has only the time that it gets in a backlog.
    */
   readonly drags?: boolean
-  /** It proves its runs in secret, and settles them just after the time until which its helpers would blame it. */
+  /** It proves its runs in secret, and settles them when its lead ends by the clocks of its helpers. */
   readonly baits?: boolean
   /** Its further accounts never work, and book only when its first account would be their deputy. */
   readonly hasDecoys?: boolean

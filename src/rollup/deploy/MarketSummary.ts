@@ -3,7 +3,7 @@
  */
 import { Duration } from "effect"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
-import { deputyTimeOf } from "../../domain/contracts/Lead.ts"
+import { backlogLeadOf, deputyTimeOf } from "../../domain/contracts/Lead.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import type { Fact } from "../config/Fact.ts"
@@ -56,7 +56,7 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
   const { leadTime = 0, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
   if (leadTime === 0) return
   const run = updateBlocks * Duration.toSeconds(blockTime)
-  if (run < Math.max(120, leadTime / 4)) {
+  if (run < Math.max(120, backlogLeadOf(rulesOf(parameters)) + deputyTimeOf(parameters))) {
     yield `a run of ${countOf(updateBlocks, "block")} takes only ${inMinutes(run)}, so leaders can fall behind: ` +
       `raise \`settling.blocksPerUpdate\`, or ${run < 120 ? "remove `market.ledRuns`" : "lower `market.leadTime`"}`
   }

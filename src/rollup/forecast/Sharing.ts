@@ -27,7 +27,9 @@ export function* absenceFacts(parameters: ProtocolParameters, wait: number = Inf
   const lead = 1_000 * (rulesOf(parameters).leadTime ?? 0)
   if (lead === 0) return
   const deputy = 1_000 * deputyTimeOf(parameters)
-  const value = wait === Infinity ? `${spanText(lead + deputy)} more` : `up to ${spanText(wait + lead + deputy)}`
+  // No run is kept for longer (ST-12).
+  const kept = Math.min(lead + deputy, 1_000 * parameters.idleFallback)
+  const value = wait === Infinity ? `${spanText(kept)} more` : `up to ${spanText(wait + kept)}`
   const parts = `${spanText(lead)} for the leader, and ${spanText(deputy)} for its deputy`
   yield ["absent leader", value, `is the wait of its run, with ${parts}`]
 }

@@ -360,7 +360,8 @@ describe("OC-6: led runs", () => {
   it.each([
     ["replaces its proofs", 0, 2 * minute, [bob]],
     ["misses a few of them", 5, 2 * minute, []],
-    ["may not have sent the update, because its lead was over", 0, lead, []]
+    ["replaces them in the deputy's time", 0, lead, [bob]],
+    ["may not have sent the update, because the run was open", 0, lead + 3 * minute, []]
   ])("the node judges a leader that %s", (_, paid, now, shunned) => expect(helped(paid, now).shunned).toEqual(shunned))
 
   it("only the deputy judges a leader, because a rival can outrun the other helpers", () => {

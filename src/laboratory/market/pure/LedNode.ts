@@ -44,7 +44,7 @@ export class LedNode implements Proofs {
     this.#player = prover.group.player
     this.#world = world
     this.#gossip = this.#player.isAlone && !this.#player.takesProofs ? new Map() : gossip
-    this.#leaders = new Leaders(prover.address, rulesOf(rollup.parameters))
+    this.#leaders = new Leaders(prover.address, rulesOf(rollup.parameters), rollup.parameters.targetLag)
     const isDeceived = groups.some((group) => group !== prover.group && group.player.claimsFalsely)
     this.#heldUp = isDeceived ? believedProofs * usualTime : 0
   }

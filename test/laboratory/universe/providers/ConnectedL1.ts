@@ -126,8 +126,17 @@ export const connectedL1 = (model: Port, connection: Connection): Port => {
   const { all, any } = connection
   const words = new Words()
   const allOrOne: Ask = (asked) => Effect.catchTag(all(asked), "SecondProviderMissing", () => any(asked))
+  /** Like `viem/StateUpdate.ts`, it asks once for each state update's rules and parameters. */
+  const known = new WeakSet<object>()
+  const once = <A extends object>(answer: Effect.Effect<A, L1Unavailable>): Effect.Effect<A, L1Unavailable> =>
+    Effect.flatMap(answer, (value) => {
+      if (known.has(value)) return Effect.succeed(value)
+      return Effect.tap(words.call(any, answer), () => Effect.sync(() => known.add(value)))
+    })
   return {
     ...mapRequests(model, (_, answer) => words.call(any, answer)),
+    deployedRules: once(model.deployedRules!),
+    deployedParameters: (configured) => once(model.deployedParameters!(configured)),
     ...reading(connection),
     ...sending(model, connection),
     stateAt: (block) => words.call(all, model.stateAt!(block), numberToHex(block.number)),

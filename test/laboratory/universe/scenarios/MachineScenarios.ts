@@ -83,7 +83,8 @@ const pendingUpdate = ({ chain, node: { operator: { store } } }: Stage): Effect.
     const pending = Option.getOrUndefined(yield* Effect.orDie(store.inFlight))
     return pending?.kind === "update" && (yield* chain.waits(pending.id)) ? pending : undefined
   })
-  const schedule = Schedule.spaced("1 second")
+  // L1 may include an update within a second.
+  const schedule = Schedule.spaced("250 millis")
   return Effect.map(Effect.repeat(look, { schedule, until: (found) => found !== undefined }), (found) => found!)
 }
 
