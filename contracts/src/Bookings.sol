@@ -137,7 +137,9 @@ contract Bookings is IBookings {
         uint256[SCANNED] memory earned;
         uint256 count;
         for (uint256 each = Math.max(first, Math.zeroFloorSub(run, SCANNED)); each < run; ++each) {
-            if (_entries[each].isEarned) earned[count++] = each;
+            if (!_entries[each].isEarned) continue;
+            earned[count] = each;
+            ++count;
         }
         return count == 0 ? _drawn(first, run) : earned[run / (run - first + 1) % count];
     }

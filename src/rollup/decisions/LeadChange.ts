@@ -3,8 +3,7 @@
  */
 import { Duration } from "effect"
 import type { PublicClient } from "viem"
-import { bookingsAbi } from "../../chains/l1/contracts/abi.ts"
-import { readOne, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
+import { bookingsAbi, readOne, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
 import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { Address } from "../../domain/Hash.ts"
 

@@ -9,13 +9,14 @@
  */
 import { Array, identity, Record } from "effect"
 import type { Abi, ContractFunctionName, ContractFunctionParameters, ContractFunctionReturnType, PublicClient } from "viem"
+import { parseAbi } from "viem/utils"
 import { BlockNumber } from "../../../domain/Amount.ts"
 import { BlockRef } from "../../../domain/Block.ts"
 import type { Booking } from "../../../domain/contracts/Bookings.ts"
 import { type Address, BlockHash, CheckpointId, toAddress, zeroAddress } from "../../../domain/Hash.ts"
 import type { ValidatorSet } from "../../../domain/QuorumCertificate.ts"
 import { decodeBooking, decodeValidators } from "../EventDecoder.ts"
-import { bookingsAbi, checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
+import { checkpointRegistryAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
 
 export interface Getter<A> {
@@ -123,6 +124,13 @@ export const stateUpdateGetters = (stateUpdate: Address) => {
     verifierOf: (system: number) => get("verifierOf", toAddress, system)
   }
 }
+
+/** The views of the contract that a state update with led runs creates (ST-12). */
+export const bookingsAbi = parseAbi([
+  "struct Booking { address leader; address deputy; uint64 lastBlock; }",
+  "function deputyTime() view returns (uint32)",
+  "function line(uint256 skipped, uint256 most) view returns (Booking[] page, uint256 length)"
+])
 
 /** Some consecutive bookings, and the length of the whole line. */
 export interface LinePage {

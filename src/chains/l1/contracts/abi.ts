@@ -303,13 +303,6 @@ export const stateUpdateAbi = parseAbi([
   "function verifierOf(uint8 system) view returns (address)"
 ])
 
-/** The views of the contract that a state update with led runs creates (ST-12). */
-export const bookingsAbi = parseAbi([
-  "struct Booking { address leader; address deputy; uint64 lastBlock; }",
-  "function deputyTime() view returns (uint32)",
-  "function line(uint256 skipped, uint256 most) view returns (Booking[] page, uint256 length)"
-])
-
 export const feeSignalAbi = parseAbi([
   "struct MarketRules { uint64 refundMaxBaseFee; uint32 refundBlockGas; uint32 refundUpdateGas; uint32 updateBlocks; uint32 updateInterval; uint80 minPot; bool rollover; bool assignedBlocks; uint32 signalIdle; }",
   "struct Parameters { uint32 idleFallback; uint32 turnLength; uint32 leaveDelay; uint32 redundancyWindow; bool crossSystemRedundancy; uint32 proofDeadline; uint32 successionDelay; uint32 targetLag; uint32 bonusRamp; uint32 signalEpoch; uint32 reputationHalfLife; uint8 designation; uint80 fallbackBounty; uint80 bonusCap; uint32 submissionGas; uint96 bond; uint32 minUpdates; uint16 signalQuorum; uint16 signalCap; uint32 signalStep; uint32 signalMax; uint32 signalDecay; MarketRules market; }",
