@@ -206,6 +206,7 @@ describe("deployment on a real chain", () => {
       "submit",
       "submitOrRevert",
       "nameSender",
+      "book",
       "submitRedundant",
       "announceRevert",
       "announceEarlyRevert",

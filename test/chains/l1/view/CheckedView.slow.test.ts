@@ -28,7 +28,7 @@ const stranger = modelContracts.feeSignal
 
 const binding = (state) => ({
   ...Struct.pick(state, ["tip", "behind", "beyond", "validators", "generation", "reverts", "revertDueAt", "successor"]),
-  ...Struct.pick(state, ["predecessors", "switchedOff", "provers", "raise", "counts"]),
+  ...Struct.pick(state, ["predecessors", "switchedOff", "provers", "raise", "counts", "bookings"]),
   updates: state.updates.map(({ event }) => event)
 })
 

@@ -54,7 +54,8 @@ const fieldsAfter = ({ number, state, timestamp }: ModelBlock, earlier: Readonly
     Flagged: { epoch: 0n, prover, weight: 1n, gathered: 1n, total: 1n },
     MultiplierRaised: { epoch: epochOf(parameters, timestamp), multiplier: 3_333_333n },
     PetitionCarried: {},
-    TopUpsLimited: { limit: amount }
+    TopUpsLimited: { limit: amount },
+    RunBooked: { booking: { leader: prover, deputy: null, lastBlock: next.number } }
   }
 }
 
