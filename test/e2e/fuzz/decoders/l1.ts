@@ -116,7 +116,7 @@ const answerToAll = (...results: ReadonlyArray<ReadonlyArray<bigint>>) =>
 
 /** In the order of the getters in `viem/Facts.ts`. */
 const registryFacts = [[5n], [0n], [0n], [0n, 4n], [BigInt(prover(102))], [0n, 0n]]
-const otherFacts = [[5n, 5n], [0n], [5n], [5n], [5n], [5n], [5n, 5n, 0n, 0n, 1n, 0n], [1n], [5n], [0n], [1n], [12n], [1_000_000n], [900_000n]]
+const otherFacts = [[5n, 5n], [0n], [0n], [5n], [5n], [5n], [5n], [5n, 5n, 0n, 0n, 1n, 0n], [1n], [5n], [0n], [1n], [12n], [1_000_000n], [900_000n]]
 
 /** What L1 answers to a request when nothing is wrong. */
 const answers: Readonly<Record<string, unknown>> = {
