@@ -3,7 +3,7 @@
  * A view that starts from the real contracts' state, against one that has followed all their events, over random histories.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, Option, Stream } from "effect"
+import { Context, Effect, Layer, Option, Result, Stream } from "effect"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import type { L1Event } from "../../../src/chains/l1/Events.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
@@ -17,6 +17,7 @@ import { l1ChainId } from "../../../src/devnet/DevnetConfig.ts"
 import { findingsOf, noFindings } from "../../../src/chains/l1/view/Findings.ts"
 import { available, unallocated } from "../../../src/domain/contracts/Audit.ts"
 import type { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
+import { step } from "../../../src/domain/contracts/Settlement.ts"
 import { epochOf, multiplierIn, quietSignal } from "../../../src/domain/fees/FeeSignal.ts"
 import type { Address } from "../../../src/domain/Hash.ts"
 import { compile, type Compiled } from "./Compile.ts"
@@ -44,6 +45,20 @@ const portOf = Effect.fnUntraced(function*(url: string, { addresses }: World, pr
   })
   return Context.get(yield* Layer.build(Layer.provide(ViemL1.layer, options)), L1) as Required<L1["Service"]>
 })
+
+/** Few random histories have a revert, so this draws until one has. */
+const drawWithRevert = (beginning) => {
+  for (let attempt = 0;; attempt++) {
+    const history = drawHistory({ ...beginning, seed: `revert/${attempt}` }, calls)
+    let { state } = beginning
+    for (const { event } of history) {
+      const stepped = step(state, event)
+      if (Result.isFailure(stepped)) continue
+      if (stepped.success.effects.some(({ _tag }) => _tag === "CheckpointsReverted")) return history
+      state = stepped.success.state
+    }
+  }
+}
 
 /** A stand-in for the ledger: it has the checkpoints that are live after some events. */
 const ledgerAfter = (events: ReadonlyArray<L1Event>) => {
@@ -111,7 +126,8 @@ describe("a view that starts from the contracts' state", () => {
         const begin = Number(yield* Effect.promise(() => rpc.call("eth_blockNumber")))
         const { parameters } = world.state
         const beginning = { seed: `snapshot/${i}`, state: world.state, genesis, at: world.at, pairs, candidates: world.candidates }
-        assert.isUndefined(yield* Effect.promise(() => world.run(drawHistory(beginning, calls))))
+        const history = i < histories ? drawHistory(beginning, calls) : drawWithRevert(beginning)
+        assert.isUndefined(yield* Effect.promise(() => world.run(history)))
         const account = accounts[i % accounts.length]!
         const l1 = yield* portOf(url, world, account)
         const end = yield* l1.latest
@@ -123,7 +139,9 @@ describe("a view that starts from the contracts' state", () => {
           return Effect.map(facts, (stored) => findingsOf(state, stored))
         }
 
-        for (let number = begin; number <= end.number; number += 2) {
+        const revertBlocks = all.flatMap(({ _tag, at }) => _tag === "CheckpointsReverted" ? [at.block] : [])
+        for (let number = begin; number <= end.number; number++) {
+          if ((number - begin) % 2 === 1 && !revertBlocks.includes(number)) continue
           const where = `history ${i}, L1 block ${number}`
           const block = Option.getOrThrow(yield* l1.block(number))
           const [before, after] = [all.filter(({ at }) => at.block <= number), all.filter(({ at }) => at.block > number)]
@@ -167,7 +185,7 @@ describe("a view that starts from the contracts' state", () => {
           for (const [name, occurs] of Object.entries(cases)) if (occurs) met.add(name)
         }
       }, Effect.scoped)
-      for (let i = 0; i < histories; i++) yield* check(i)
+      for (let i = 0; i <= histories; i++) yield* check(i)
       assert.strictEqual(met.size, 10, [...met].join(", "))
     }).pipe(Effect.scoped), 600_000)
 })
