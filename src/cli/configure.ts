@@ -1,7 +1,7 @@
 /**
  * `lignum configure`: writes the `rollup.json` of an existing chain. As `init` does, it checks first and writes last.
  */
-import { Effect, Schema } from "effect"
+import { Effect, Schema, Struct } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { existsSync } from "node:fs"
 import { dirname, relative, resolve } from "node:path"
@@ -10,15 +10,18 @@ import { httpProvider } from "../chains/l1/providers/HttpProvider.ts"
 import { Upstream } from "../chains/l1/providers/Upstream.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
+import { usualReserveDays } from "../domain/fees/CostRise.ts"
 import { AmountWithUnit, exactAmount } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { decodeConfiguration, documentOf } from "../platform/config/ConfigurationFile.ts"
+import { readCommandManifest } from "../proofs/command/CommandManifest.ts"
+import { readScheduleFile } from "../proofs/command/ScheduleFile.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { answerWithin } from "../prover/checks/Check.ts"
 import { likelyMistakes } from "../rollup/config/Mistakes.ts"
 import { decodeDraft, readValidatorFile } from "../rollup/config/readRollupFile.ts"
 import type { RollupFile } from "../rollup/config/RollupFile.ts"
-import { reviewSource, sourceWarning } from "../rollup/deploy/SourceReview.ts"
+import { reviewSource, sourceWarnings } from "../rollup/deploy/SourceReview.ts"
 import { openSource } from "../rollup/sources/openSource.ts"
 import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
@@ -31,6 +34,7 @@ import { expectNew, writeFiles } from "./init/newFiles.ts"
 import { InitStopped, type Step } from "./init/questions.ts"
 import { toStderr } from "./log.ts"
 import { printLines, table } from "./output.ts"
+import { typedFlag } from "./typedFlag.ts"
 import { sourceVariable } from "./urlFlags.ts"
 import * as Shared from "./sharedFlags.ts"
 
@@ -44,6 +48,10 @@ const flags = {
   ),
   ...questionFlags,
   finality: text(Shared.finality, "For an L2 without the tag \"finalized\": safe, latest or a depth in blocks", undefined),
+  reserveDays: typedFlag("reserve-days", Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 365 }))).pipe(
+    Flag.withDescription(`Days of prover fees to keep in reserve for a rise in the cost of proving (default ${usualReserveDays})`),
+    Flag.withDefault(usualReserveDays)
+  ),
   config: text(Shared.config, "File to write (default rollup.json)", "rollup.json"),
   keyFile: text(Flag.withAlias(Shared.l1KeyFile, "key-file"), "Key of the paying account, made if it does not exist (default l1.key)", "l1.key"),
   passwordFile: text(Shared.l1PasswordFile, "Password that encrypts this key (default: ask in a terminal)", undefined)
@@ -99,6 +107,16 @@ const expectKeys = Effect.fnUntraced(function*(folder: string): Step<void> {
   yield* Effect.mapError(readKeyFolder(folder), ({ message }) => new InitStopped({ reason: message.replace(/\.$/, "") }))
 })
 
+/** The fields of `source` that follow from the key folder. */
+const sourceOfKeys = Effect.fnUntraced(function*(folder: string): Step<Pick<SourceSection, "schedule" | "witnesses">> {
+  const readsNone = yield* Effect.match(readCommandManifest(folder), { onSuccess: ({ witnesses }) => witnesses === false, onFailure: () => false })
+  const schedule = (yield* readScheduleFile(folder))?.surcharges
+  return { ...readsNone && { witnesses: false }, ...schedule && { schedule } }
+})
+
+const withoutSchedule = "rollup.json has no schedule, because validators with such a node could sign nothing. So costly " +
+  "blocks pay no surcharge. To have it, mend the node, and configure again"
+
 const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, chainId: number): Step<{ source: object }> {
   const from = (path: string): string => relative(dirname(resolve(given.config)), resolve(path)) || "."
   const isFromVariable = given.l1 === undefined && (yield* l1Variable) !== undefined
@@ -111,7 +129,7 @@ const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, c
       keyFile: from(given.keyFile),
       ...given.passwordFile !== undefined && { passwordFile: from(given.passwordFile) }
     },
-    source: yield* chooseSource(answers.source, given.finality),
+    source: { ...yield* chooseSource(answers.source, given.finality), ...yield* sourceOfKeys(answers.keys) },
     validators: given.validators.map(from),
     ...answers.governor !== "" && { governor: answers.governor },
     proofSystems: [{ keys: from(answers.keys) }],
@@ -156,18 +174,20 @@ export const configure = Command.make(
     const answers = yield* askTeam({ ...given, ...urls }, probes)
     yield* expectKeys(answers.keys)
     const chainId = yield* findChainId(answers.l1)
-    const json = yield* rollupJson(given, answers, chainId)
+    const wanted = yield* rollupJson(given, answers, chainId)
 
-    const source = yield* decodeConfiguration(SourceSection, "--finality")(json.source)
+    const source = yield* decodeConfiguration(SourceSection, "--finality")(wanted.source)
     const findings = yield* reviewSource({ source, l1: { chainId, url: answers.l1 } }, answers.source, { isNew: true })
     // A node's other faults do not change the file, so they are only warnings.
     const isWrongChain = findings.some(({ result, subject }) => result === "fault" && /^(final block|chain id)$/.test(subject))
     if (isWrongChain) yield* reportSource(findings, false)
+    const cannotCount = findings.some(({ result, subject }) => result === "fault" && subject === "surcharges")
+    const json = cannotCount ? { ...wanted, source: Struct.omit(wanted.source as SourceSection, ["schedule"]) } : wanted
     const folder = dirname(resolve(config))
     const draft = yield* priced(yield* decodeDraft({ ...documentOf("these answers", json), folder }, answers.source), answers)
-    const preview = yield* previewDraft(draft, answers.keys)
+    const preview = yield* previewDraft(draft, answers.keys, given.reserveDays)
     const mistakes = yield* likelyMistakes(draft, (name) => resolve(folder, name))
-    const warnings = [...findings.flatMap(sourceWarning), ...mistakes, ...preview.warnings]
+    const warnings = [...sourceWarnings(findings), ...cannotCount ? [withoutSchedule] : [], ...mistakes, ...preview.warnings]
     for (const line of [...table(preview.facts), ""]) toStderr(line)
     for (const warning of warnings) toStderr(`WARN ${warning}`)
     if (warnings.length > 0 && !(yield* confirm(`Write ${config} in spite of the warnings?`))) {
@@ -175,7 +195,13 @@ export const configure = Command.make(
     }
 
     const key = yield* prepareKey(given, isDevelopmentChain(chainId))
-    yield* writeFiles(config, "rollup", { ...json, price: { floor: answers.price || exactAmount(draft.price.floor) } }, key)
+    const { bonusCap, bonusRamp, reserve } = preview.rise
+    const derived = {
+      price: { floor: answers.price || exactAmount(draft.price.floor) },
+      reserve: exactAmount(reserve),
+      parameters: { bonusCap: exactAmount(bonusCap), bonusRamp: `${bonusRamp / 60} minutes` }
+    }
+    yield* writeFiles(config, "rollup", { ...json, ...derived }, key)
     yield* printLines(nextSteps(config, key))
   })
 ).pipe(

@@ -19,7 +19,7 @@ export const explainEmptyBlocks = (
   const empty = { number, proverFees: Wei.make(0n), proverGas: ProverGas.make(0n) }
   const pays = leafPay(empty, undefined, { ...pay, reservationPrice: price })
   return [
-    `The earnings and prices above are for full ${unit.many} of ${proverGas} prover gas.`,
+    `The figures above are for full ${unit.many} of ${proverGas} prover gas.`,
     `${unit.Many} ${headers[0]!.number} to ${number} were empty, and the proof of an empty ${unit.one} earns ${shortAmount(pays)}.`,
     ""
   ]

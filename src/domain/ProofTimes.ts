@@ -15,6 +15,18 @@ export const withBlockTime = (times: ProofTimes, gasPerSecond: number, blockGas:
   return { ...times, block: Math.max(times.block ?? 0, Math.ceil(1_000 * Number(blockGas) / gasPerSecond)) }
 }
 
+/** A single block may exceed a full batch. Its time limits are then longer by this factor. */
+export const limitFactor = (proverGas: number, blockGas: number): number => Math.max(proverGas / blockGas, 1)
+
+/** A default time limit doubles with each attempt that it has ended, but at most so often. */
+export const mostDoublings = 3
+
+/** The first attempt whose time limit bears a proof. Infinite if none does. */
+export const attemptsFor = (time: number, firstLimit: number): number => {
+  const doublings = Math.max(Math.ceil(Math.log2(time / firstLimit)), 0)
+  return doublings > mostDoublings ? Infinity : 1 + doublings
+}
+
 /** How long a peer may take for a block or a merge before its claim can be overdue. */
 export const claimTime = ({ block = 0, merge = 0 }: ProofTimes = {}): number => Math.max(block, merge)
 

@@ -35,6 +35,8 @@ export interface ModelLedgerOptions {
   readonly price: PriceRule
   /** The L1 signal's multiplier in millionths (FM-3), read for the first block after each checkpoint (FM-4). */
   readonly signalMultiplier: Effect.Effect<bigint>
+  /** Whether it is read for every block, as a source's validators do. */
+  readonly pricesEachBlock?: boolean
   /** Prover gas that is overdue at a block's timestamp (FM-2). */
   readonly overdue: (timestamp: bigint) => Effect.Effect<bigint>
   /** Whether a block can be proven. After a revert, the ledger keeps the blocks beyond the tip up to the first one that cannot (CP-4). */
@@ -185,7 +187,8 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
   const addBlock = Effect.fnUntraced(function*(content: BlockContent) {
     const rollup = yield* SubscriptionRef.get(state)
     const { header: parent } = rollup.blocks[rollup.blocks.length - 1]!
-    const signalMultiplier = parent.number % options.checkpointInterval === 0 ? yield* options.signalMultiplier : parent.signalMultiplier
+    const readsSignal = options.pricesEachBlock === true || parent.number % options.checkpointInterval === 0
+    const signalMultiplier = readsSignal ? yield* options.signalMultiplier : parent.signalMultiplier
     const timestamp = yield* seconds
     const inputs = { ...content, timestamp, signalMultiplier, overdue: yield* options.overdue(timestamp) }
     yield* SubscriptionRef.set(state, extendRollup(options, rollup, inputs))

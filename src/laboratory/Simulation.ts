@@ -18,6 +18,7 @@ import { overdueUpTo } from "../domain/fees/Backlog.ts"
 import { signalOne } from "../domain/Block.ts"
 import { genesisCheckpoint } from "../domain/Checkpoint.ts"
 import { epochOf, multiplierIn } from "../domain/fees/FeeSignal.ts"
+import { DelayedSignal } from "./DelayedSignal.ts"
 import { type Address, toAddress } from "../domain/Hash.ts"
 import { hasFund } from "../domain/contracts/MarketRules.ts"
 import { defaultParameters, type ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
@@ -58,6 +59,8 @@ export interface SimulationOptions {
   readonly ledger?: Partial<Omit<ModelLedgerOptions, "seed" | "signalMultiplier" | "overdue">>
   readonly chain?: Partial<Omit<ModelChainOptions, "seed" | "parameters" | "genesis" | "validators" | "first">>
   readonly consensus?: Partial<Omit<ModelConsensusOptions, "seed">>
+  /** For a ledger of a source's batches: the age of its multiplier, in seconds. */
+  readonly signalDelay?: number | undefined
   /** Provers that take part in turns from the first block on, in this order (ST-6). */
   readonly provers?: ReadonlyArray<Address>
   /** What the vault holds for pots at first, in wei (RW-1). */
@@ -78,10 +81,13 @@ const makeRollup = Effect.fnUntraced(function*(options: SimulationOptions) {
 
   /** The ledger is there before the chain that it looks at. */
   let chain: typeof ModelChain.Service | undefined
+  const delayed = options.signalDelay === undefined ? undefined : new DelayedSignal(parameters, options.signalDelay)
   const signalMultiplier = Effect.suspend(() =>
     chain === undefined
       ? Effect.succeed(signalOne)
-      : Effect.map(chain.head, ({ state: { signal }, timestamp }) => multiplierIn(parameters, signal, epochOf(parameters, timestamp)))
+      : Effect.map(chain.head, ({ state: { signal }, timestamp }) => {
+        return delayed?.multiplierAt(timestamp, signal) ?? multiplierIn(parameters, signal, epochOf(parameters, timestamp))
+      })
   )
   const overdue = (timestamp: bigint): Effect.Effect<bigint> =>
     Effect.gen(function*() {

@@ -2,11 +2,12 @@
 /** Two anvils are L1 and the chain. `test/e2e/guides/Validators.heavy.test.ts` deploys what the command writes. */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { createTestClient, http } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { writeStandIn } from "../../bench/rig/StandIn.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { addSchedule } from "../e2e/evm/signedBatches.ts"
 import { temporaryFolder } from "../e2e/examples/guideShell.ts"
 import { lignumHere } from "./lignum.ts"
 import { hasScript, inTerminal } from "./terminal.ts"
@@ -77,6 +78,45 @@ it.live("it derives the price from a worker's cost, and `deploy` and `simulate` 
     expect(rowsIn(stderr)).toHaveLength(3)
     expect(rowsIn((yield* run(`deploy ${files} --dry-run`)).stderr)).toEqual(rowsIn(stderr))
     expect(rowsIn((yield* run(`simulate ${files} --duration 10m --base-fee 1gwei`)).stdout)).toEqual(rowsIn(stderr))
+  }))
+
+it.live("it takes the key folder's schedule if the node counts, and proposes a reserve", () =>
+  Effect.gen(function*() {
+    const { command, folder, l1 } = yield* team
+    const source = `command:${process.execPath}\t${import.meta.dirname}/../rollup/validator/chain.mjs\t${folder}/chain.json`
+    const configure = Effect.fnUntraced(function*(usage, more = "") {
+      rmSync(`${folder}/rollup.json`, { force: true })
+      writeFileSync(`${folder}/chain.json`, JSON.stringify({ final: 300, usage }))
+      const { code, stderr } = yield* run(`${command} --price 10gwei --l1 ${l1} --source ${source}${more}`)
+      return { stderr, json: code === 0 ? JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8")) : undefined }
+    })
+    const schedule = { surcharges: { KZG: 40 }, costliest: { gas: 45, proverGas: 3 } }
+    addSchedule(`${folder}/keys`, schedule)
+    const unable = yield* configure(undefined, " --reserve-days 30")
+    expect(unable.stderr).toMatch(/traffic +100 gas[^]*30 days of fees[^]*lacks "usage": true[^]*WARN rollup.json has no schedule/)
+    expect(unable.json.source).toEqual({ kind: "command" })
+
+    const { json, stderr } = yield* configure({ KZG: 5 })
+    expect(json).toMatchObject({ source: { schedule: { KZG: 40 } }, reserve: expect.stringMatching(/ ETH$/), parameters: { bonusRamp: "60 minutes" } })
+    expect(stderr).toMatch(/traffic +300 gas[^]*costliest block .* 30 million gas at 45 times[^]*highest price +80 gwei[^]*1 day of fees/)
+
+    const deploy = run(`deploy --config ${folder}/rollup.json --source ${source} --dry-run`)
+    rmSync(`${folder}/keys/schedule.json`)
+    expect((yield* deploy).stderr).toMatch(/has no schedule.json, so its program could prove no batch with a surcharge/)
+    addSchedule(`${folder}/keys`, { ...schedule, verifyingKeys: `0x${"02".repeat(32)}` })
+    expect((yield* deploy).stderr).toContain("it is for other keys")
+    expect((yield* configure({ KZG: 5 })).json).toBeUndefined()
+  }))
+
+it.live("it gives each advice about the node once, and none about witnesses if the proofs read none", () =>
+  Effect.gen(function*() {
+    const { chain, command, folder, l1 } = yield* team
+    const configure = run(`${command} --price 1gwei --l1 ${l1} --source ${chain}`)
+    expect((yield* configure).stderr.match(/sync a second one/g)).toHaveLength(1)
+    rmSync(`${folder}/rollup.json`)
+    writeStandIn(`${folder}/keys`, { manifest: { witnesses: false } })
+    expect((yield* configure).stderr).not.toContain("witnesses")
+    expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8")).source).toEqual({ kind: "evm", witnesses: false })
   }))
 
 it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out, and again after a mistake", () =>

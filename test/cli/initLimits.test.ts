@@ -38,7 +38,7 @@ it("writes and prints the limits of a rollup with a fund, which a later join.jso
   const { publish, read, stdout, written } = await initWith(withFund("100000000000"), two)
   expect(written()).toEqual({ maxFeePerGas: "113 gwei", dailyBudget: "0.677 ETH", grossDailyBudget: "277 ETH", claimAtLeast: "0.17 ETH" })
   for (const [name, value] of Object.entries(written())) expect(stdout).toMatch(new RegExp(`settling.${name} +${value}\n`))
-  expect(stdout).toContain("keep 0.847 ETH in the account")
+  expect(stdout).toMatch(/An update costs 0\.\d+ ETH for each gwei[^]*Only to go on settling in a spike of 100 gwei, keep 0\.847 ETH/)
   expect(stdout).not.toMatch(/One L1 provider|maxLoss/)
 
   const before = await read()
@@ -55,6 +55,7 @@ it("takes the operator's price, also without a fund, and warns of a single provi
   expect(unfunded.written()).toEqual(lower.written())
   expect(unfunded.stdout).toMatch(/refunds no gas.*0\.01 ETH \(settling\.maxLoss\)/)
   expect(unfunded.stdout).toMatch(/keep up only to [\d.]+ gwei\. Raise settling\.dailyBudget/)
+  expect(unfunded.stdout).not.toContain("The limits are for")
 })
 
 it("says that both budgets are for a day, and warns of a large one unless the operator chose it", async () => {

@@ -4,12 +4,14 @@
 import { Effect, type FileSystem, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { existsSync } from "node:fs"
+import { dirname, resolve } from "node:path"
 import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
 import { ConfigurationUnusable, decodeDocument } from "../../platform/config/ConfigurationFile.ts"
 import { readRollupDocument, statedIn } from "../../rollup/config/readRollupFile.ts"
 import { reviewSource, type SourcedRollup } from "../../rollup/deploy/SourceReview.ts"
 import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
 import { knownStart, SourceSection } from "../../rollup/sources/SourceSection.ts"
+import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
 import { requiredSourceFlag } from "../urlFlags.ts"
 import { type Check, type ChecksFailed, Finding, report, Unchecked } from "./Findings.ts"
 import { recogniseSource } from "../../rollup/sources/recogniseSource.ts"
@@ -31,12 +33,15 @@ const readConfig = Effect.fnUntraced(function*(path: string): Reading {
   const { l1, source } = yield* decodeDocument(Sections, { ...document, json: statedIn(document) }, "ignore")
   if (source === undefined) return yield* withoutSource(path)
   const start = source.start ?? (yield* knownStart(document.folder, true))
-  return { l1, source: { ...source, ...start && { start } } }
+  const joinPath = resolve(dirname(path), "join.json")
+  const { changes = [] } = existsSync(termsBeside(path)) && existsSync(joinPath) ? yield* readJoin(joinPath) : {}
+  return { l1, changes, source: { ...source, ...start && { start } } }
 })
 
 const readJoin = Effect.fnUntraced(function*(path: string): Reading {
-  const { source } = yield* readJoinFile(path)
-  return source === undefined ? yield* withoutSource(path) : { source }
+  const join = yield* readJoinFile(path)
+  if (join.source === undefined) return yield* withoutSource(path)
+  return { source: join.source, changes: yield* readTermsIfAny(termsBeside(path), join) }
 })
 
 const findRollup = Effect.fnUntraced(function*(config: string | undefined, join: string | undefined, node: string): Reading {

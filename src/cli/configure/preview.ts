@@ -5,6 +5,7 @@ import { Effect, type FileSystem, Schema } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import type { RiseTerms } from "../../domain/fees/CostRise.ts"
 import { assumedSpeed } from "../../domain/source/Sizing.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
@@ -13,12 +14,14 @@ import { applyMarket } from "../../rollup/config/MarketChecks.ts"
 import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
 import type { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { assumedFacts, readSpeed, sourceWorkload } from "../../rollup/config/Workload.ts"
-import { forecastRollup } from "../../rollup/forecast/Forecast.ts"
+import { forecastRollup, type Plan } from "../../rollup/forecast/Forecast.ts"
 import { presentGasPrice } from "../../rollup/forecast/GasPrice.ts"
+import { proposeRise, riseFacts, withRise } from "../../rollup/forecast/Reserve.ts"
 import { bondFacts, sharingFacts } from "../../rollup/forecast/Sharing.ts"
 import { priceForWorkers } from "../../rollup/forecast/WorkerPrice.ts"
 
 interface DraftPreview {
+  readonly rise: RiseTerms
   readonly facts: ReadonlyArray<Fact>
   readonly warnings: ReadonlyArray<string>
 }
@@ -28,7 +31,7 @@ export const withWorkerPrice = Effect.fnUntraced(function*(
   draft: RollupFile,
   keys: string,
   hourlyCost: bigint
-): Effect.fn.Return<RollupFile, ConfigurationUnusable> {
+): Effect.fn.Return<RollupFile, ConfigurationUnusable, FileSystem.FileSystem> {
   const speed = { ...assumedSpeed, ...yield* readSpeed(keys) }
   const floor = priceForWorkers(hourlyCost, speed, draft.blockGas, draft.parameters.shares)
   if (Schema.is(ProverPrice)(floor)) return { ...draft, price: { ...draft.price, floor } }
@@ -39,23 +42,29 @@ export const withWorkerPrice = Effect.fnUntraced(function*(
 /** Fails if the contracts would refuse the values. */
 export const previewDraft = Effect.fnUntraced(function*(
   draft: RollupFile,
-  keys: string
+  keys: string,
+  reserveDays: number
 ): Effect.fn.Return<DraftPreview, Error, FileSystem.FileSystem> {
   const system = yield* readSystem(keys)
   const speed = yield* readSpeed(keys)
   yield* applyMarket("these answers", draft, system)
   const terms = withExpectedRules(draft, system)
-  const { cost, facts, sizing, warnings } = forecastRollup({
+  const drafted: Plan = {
     terms,
     account: draft.l1,
     hasSource: true,
+    schedule: draft.source?.schedule,
     workload: sourceWorkload(terms, system, speed),
     gasPrice: yield* presentGasPrice(draft.l1),
     mindsGas: !isDevelopmentChain(draft.l1.chainId)
-  })
+  }
+  const rise = proposeRise(drafted, reserveDays)
+  const plan = { ...drafted, terms: withRise(terms, rise) }
+  const { cost, facts, sizing, warnings } = forecastRollup(plan)
   const sharing = [...sharingFacts(rulesOf(terms.parameters)), ...bondFacts(terms.parameters, cost.proverFees)]
   return {
-    facts: [...facts, ...assumedFacts(speed), ...sharing],
+    rise,
+    facts: [...facts, ...riseFacts(plan), ...assumedFacts(speed), ...sharing],
     warnings: [...sizing?.warnings ?? [], ...warnings]
   }
 })

@@ -7,8 +7,9 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import { confirmsEarnings } from "../../chains/l1/EarningsSources.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
-import { ether, exactAmount, exactEther, gwei, inUnit } from "../../domain/Ether.ts"
+import { ether, exactAmount, exactEther, gwei, inUnit, shortAmount } from "../../domain/Ether.ts"
 import { limitsFor, type OperatorLimits } from "../../domain/fees/MarketSizing.ts"
+import { updateGasOf } from "../../domain/fees/MeasuredGas.ts"
 import { lossLimitOf } from "../../domain/outbox/GasPolicy.ts"
 import { grossBudgetOf } from "../../domain/outbox/NetBudget.ts"
 import { usualClaim } from "../../domain/settling/Claiming.ts"
@@ -18,6 +19,8 @@ import { askForBudget, type Step } from "./questions.ts"
 
 /** Test ether costs nothing, and devnets are settled every few seconds. */
 const testBudget = 100n * 10n ** 18n
+
+const oneGwei = 10n ** 9n
 
 /** Keeps three digits. */
 const roundedUp = (wei: bigint): bigint => {
@@ -96,19 +99,22 @@ export const explainLimits = (node: NodeConfig, join: JoinFile, highestBaseFee: 
   const refunded = rulesOf(rollup.parameters).refundMaxBaseFee
   const maxLoss = lossLimitOf(settling)
   const refund = refunded === 0n ? "refunds no gas" : `refunds gas only up to ${gwei(refunded)}`
+  const update = updateGasOf(rollup.settlementGas, settling.blocksPerUpdate) * oneGwei
   return [
-    `The limits are for base fees up to ${gwei(highestBaseFee)}. --highest-base-fee chooses another price.`,
+    `An update costs ${shortAmount(update)} for each gwei of L1's gas price. ` +
+    "`lignum balance` says for how many the account's ether lasts at today's price.",
+    live.baseFee >= highestBaseFee
+      ? `The limits are for base fees up to ${gwei(highestBaseFee)}. --highest-base-fee chooses another price.`
+      : `Three provers with these limits keep up only to ${gwei(live.baseFee, 3)}. Raise settling.${live.limitedBy} to go further.`,
     `  settling.maxFeePerGas      ${inUnit(maxFeePerGas, "gwei")} gwei`,
     `  settling.dailyBudget       ${exactAmount(dailyBudget)}`,
     `  settling.grossDailyBudget  ${exactAmount(grossBudgetOf(settling))}`,
     `  settling.claimAtLeast      ${exactAmount(claimAtLeast)}`,
-    `To settle at that price, keep ${ether(dailyBudget + claimAtLeast)} in the account. Claims refill it, unless l1.earnings is set.`,
+    `Only to go on settling in a spike of ${gwei(highestBaseFee)}, keep ${ether(dailyBudget + claimAtLeast)} in the account. ` +
+    "Claims refill it, unless l1.earnings is set.",
     ...highestBaseFee <= refunded || maxLoss === undefined
       ? []
-      : [`The rollup ${refund}, and the node sends no update that loses more than ${ether(maxLoss)} (settling.maxLoss).`],
-    ...live.baseFee >= highestBaseFee
-      ? []
-      : [`Three provers with these settings keep up only to ${gwei(live.baseFee, 3)}. Raise settling.${live.limitedBy} to go further.`]
+      : [`The rollup ${refund}, and the node sends no update that loses more than ${ether(maxLoss)} (settling.maxLoss).`]
   ]
 }
 

@@ -4,9 +4,10 @@
 import { Effect, Result, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
-import { Price, TermChange, termsAt } from "../../domain/source/Terms.ts"
+import { firstRulesOf, Price, TermChange, termsAt } from "../../domain/source/Terms.ts"
 import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
 import { nextChange, warningsOf } from "../../rollup/terms/NextChange.ts"
+import { scheduleOfKeys } from "../../rollup/terms/ScheduleChoice.ts"
 import { readPlan, surveyTerms } from "../../rollup/terms/Survey.ts"
 import { writeTermsFile } from "../../rollup/terms/TermsFile.ts"
 import { mayGoOn } from "../goOn.ts"
@@ -42,7 +43,12 @@ const flags = {
     ),
     ceiling: optional("ceiling", Schema.Union([Schema.Literal("none"), Price]), `The highest price, or "none"`),
     blockGas: optional("block-gas", fields.blockGas, "The gas of a full batch"),
-    blockTime: optional("block-time", fields.blockTime, `The longest time of a batch, such as "2 minutes"`)
+    blockTime: optional("block-time", fields.blockTime, `The longest time of a batch, such as "2 minutes"`),
+    schedule: optional(
+      "schedule",
+      Schema.Literals(["keys", "none"]),
+      `The surcharges for costly work: "keys" for those of the key folder, or "none"`
+    )
   },
   notice: optional("in", FiniteDuration, `Take effect after about this time (default "1 hour")`),
   fromBatch: optional("from-batch", fields.fromBatch, "Take effect with this batch"),
@@ -59,14 +65,15 @@ export const termsChange = Command.make(
   flags,
   Effect.fn(function*({ config, dryRun, json: asJson, values, ...when }) {
     if (Object.values(values).every((value) => value === undefined)) {
-      return yield* new TermsUnchanged({ reason: "name a new --price, --ceiling, --block-gas or --block-time" })
+      return yield* new TermsUnchanged({ reason: "name a new --price, --ceiling, --block-gas, --block-time or --schedule" })
     }
     const survey = yield* surveyTerms(config)
     const { changes, join, path } = survey
-    const next = nextChange(survey, { ...values, ...when })
+    const schedule = values.schedule === "keys" ? yield* scheduleOfKeys(config, join) : values.schedule
+    const next = nextChange(survey, { ...values, ...when, schedule })
     if (Result.isFailure(next)) return yield* new TermsUnchanged({ reason: next.failure })
     const change = next.success
-    const before = termsAt(join.rollup, changes, change.fromBatch - 1)
+    const before = termsAt(firstRulesOf(join), changes, change.fromBatch - 1)
     const plan = yield* readPlan(config, survey)
     const comparison = termsTable(plan, [[before, ""], [change, dueText(survey, change.fromBatch)]])
     const kept = keptOf(join)

@@ -5,6 +5,7 @@ import { Duration } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ether, exactAmount, shortAmount } from "../../domain/Ether.ts"
+import { scheduleText } from "../../domain/source/Surcharge.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { changedBy, costOf, type Plan, type RollupForecast } from "../../rollup/forecast/Forecast.ts"
@@ -13,12 +14,13 @@ import type { Survey } from "../../rollup/terms/Survey.ts"
 import { table } from "../output.ts"
 import { batchUnit, countText } from "../../domain/BatchWords.ts"
 
-export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch }: TermChange): object => ({
+export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch, schedule }: TermChange): object => ({
   fromBatch,
   floorWei: floor,
   ceilingWei: ceiling ?? null,
   blockGas,
-  blockTimeSeconds: Duration.toSeconds(blockTime)
+  blockTimeSeconds: Duration.toSeconds(blockTime),
+  ...schedule && { schedule }
 })
 
 /** When a batch that is still to come is due. */
@@ -27,12 +29,19 @@ export const dueText = (survey: Survey, batch: number): string => {
   return batches > 0 ? `in about ${spanText(batches * batchTimeOf(survey))}` : ""
 }
 
+/** Says where each schedule begins. A rollup that has never had one gets no line. */
+const scheduleLines = (all: ReadonlyArray<TermChange>): ReadonlyArray<string> =>
+  all.flatMap(({ fromBatch, schedule }, i) => {
+    const text = scheduleText(schedule)
+    return text === scheduleText(all[i - 1]?.schedule) ? [] : [`Surcharges from batch ${fromBatch} on: ${text}`]
+  })
+
 /** @param rows terms with a remark each */
 export const termsTable = (
   plan: Plan | undefined,
   rows: ReadonlyArray<readonly [TermChange, string]>
-): ReadonlyArray<string> =>
-  table([
+): ReadonlyArray<string> => [
+  ...table([
     ["from batch", "floor", "ceiling", "blockGas", "blockTime", "cost a day", ""],
     ...rows.map(([terms, remark]) => [
       String(terms.fromBatch),
@@ -43,7 +52,9 @@ export const termsTable = (
       plan === undefined ? "unknown" : ether(costOf(changedBy(plan, terms)).total),
       remark
     ])
-  ])
+  ]),
+  ...scheduleLines(rows.map(([terms]) => terms))
+]
 
 export const forecastLines = (forecast: RollupForecast | undefined): ReadonlyArray<string> => {
   if (forecast === undefined) return ["There is no forecast without recent batches and the key folder.", ""]

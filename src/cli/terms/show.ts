@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
-import { mismatchOf, type TermChange, termsAt } from "../../domain/source/Terms.ts"
+import { firstRulesOf, mismatchOf, type TermChange, termsAt } from "../../domain/source/Terms.ts"
 import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
 import { readPlan, type Survey, surveyTerms } from "../../rollup/terms/Survey.ts"
 import { toStderr } from "../log.ts"
@@ -25,9 +25,10 @@ export const termsShow = Command.make(
   Effect.fn(function*({ config, json: asJson }) {
     const survey = yield* surveyTerms(config)
     const { changes, join, newest = null } = survey
-    const all = [termsAt(join.rollup, [], 1), ...changes]
+    const first = firstRulesOf(join)
+    const all = [termsAt(first, [], 1), ...changes]
     const validators = survey.validators.map(({ changes: own, failure, url }) => {
-      const problem = own === undefined ? `gives no answer: ${failure}` : mismatchOf(join.rollup, changes, own)?.text
+      const problem = own === undefined ? `gives no answer: ${failure}` : mismatchOf(first, changes, own)?.text
       return { host: new URL(url).host, problem: problem ?? null }
     })
     const agreeing = validators.filter(({ problem }) => problem === null).length

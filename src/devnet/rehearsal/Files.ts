@@ -148,7 +148,7 @@ const provideStandIn = Effect.fnUntraced(function*(folder: string): WithFiles<st
   yield* fs.makeDirectory(folder)
   for (const name of yield* fs.readDirectory(standInKeys)) {
     const text = yield* fs.readFileString(join(standInKeys, name))
-    yield* fs.writeFileString(join(folder, name), text.replace("comet-stand-in", "stand-in"))
+    yield* fs.writeFileString(join(folder, name), text.replace(`"comet-stand-in",`, `"stand-in",\n  "witnesses": false,`))
   }
   return folder
 })

@@ -39,6 +39,11 @@ const totalsCure = (batch?: number): string =>
   "If only this validator says so, delete its batches.db, and keep signed.db. " +
   `Otherwise a successor has resumed at false totals: ${restartCure(batch)} The totals then go on from L1's.`
 
+const surchargeCure = (batch: number | string = "BATCH"): string =>
+  "Name a node that passes `lignum check source` in `--source`, and the validator goes on by itself. " +
+  "If too few validators can count that block, the team ends the schedule with " +
+  `\`lignum terms change --schedule none --from-batch ${batch} --replace\`.`
+
 const recordCure = (code: string): string =>
   "Check that `--data` names the right folder, and that the key runs nowhere else. If the file is gone, check that " +
   `the node has the same blocks as other validators, and start again with \`--confirm-record ${code}\`. ` +
@@ -108,6 +113,16 @@ export const validatingConditions = {
       "Name an L2 node that has those blocks in `--source`. Or have this node sync them again: on an OP Stack chain, let " +
       "op-node derive the chain from L1 again, from before those blocks. Or wait until L1 has a checkpoint beyond them, " +
       "from which the validator can go on. " + unreadable
+  }),
+  SurchargeUnknown: kind({
+    severity: "blocking",
+    after: "5 seconds",
+    meaning: "The rollup's terms have a schedule, and a validator's node does not count the costly work of a block. " +
+      "The validator makes no batch, because it would have to guess the prover gas.",
+    facts: { ...facts, batch: Schema.Int },
+    message: ({ reason }) => reason,
+    cure: ({ batch }) => surchargeCure(batch),
+    usualCure: surchargeCure()
   }),
   SourceForked: kind({
     severity: "blocking",

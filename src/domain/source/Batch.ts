@@ -7,13 +7,14 @@
  * end, which L1 must confirm (`Pause.ts`).
  */
 import { Duration, Schema } from "effect"
-import { BlockNumber, cappedGas, cappedWei, ChainTotal, ProverGas, type ProverPrice, Wei } from "../Amount.ts"
+import { BlockNumber, cappedGas, cappedWei, ChainTotal, ProverGas, type ProverPrice, Uint64, Wei } from "../Amount.ts"
 import { Header, noInbox, signalOne } from "../Block.ts"
 import { addBlocks, noTotals, type ProverTotals } from "../Checkpoint.ts"
 import { type NextHeader, nextHeader } from "../fees/NextHeader.ts"
 import { type PriceRule, snapshotPrice } from "../fees/ProverPrice.ts"
 import { BlockHash, InboxHash, StateRoot, toHex32, TransactionsRoot } from "../Hash.ts"
 import { Height, type SourceBlock } from "./SourceChain.ts"
+import type { GasSchedule } from "./Surcharge.ts"
 
 export const Batch = Schema.Struct({
   header: Header,
@@ -23,6 +24,8 @@ export const Batch = Schema.Struct({
   from: Schema.optionalKey(Height),
   /** Set if the batch ends before these rules would end it. It then holds only while L1 has its checkpoint. */
   isCut: Schema.optionalKey(Schema.Literal(true)),
+  /** The part of its prover gas that a schedule has added to the execution gas. No signature covers this. */
+  surcharge: Schema.optionalKey(Uint64),
   /** Prover fees and prover gas since genesis, as a checkpoint states them. */
   totals: Schema.Struct({ fees: ChainTotal, gas: ChainTotal })
 })
@@ -32,6 +35,7 @@ export interface BatchRules {
   readonly price: PriceRule
   readonly blockGas: bigint
   readonly blockTime: Duration.Duration
+  readonly schedule?: GasSchedule | undefined
 }
 
 /** What a restart takes from the batch before it. A checkpoint on L1 has all of this. */
@@ -45,6 +49,7 @@ export interface Anchor {
 export interface OpenBatch {
   readonly last: SourceBlock
   readonly gas: bigint
+  readonly surcharge?: bigint
 }
 
 /** The hash of the last block commits to all transactions up to there. */
@@ -88,17 +93,19 @@ export const offerBlock = (
   const gas = (open?.gas ?? 0n) + block.gas
   if (open !== undefined && gas > rules.blockGas) return { ...open, isComplete: true }
   const isDue = periodOf(rules, block.timestamp) > periodOf(rules, parent.timestamp)
-  return { last: block, gas, isComplete: isDue || gas >= rules.blockGas }
+  const surcharge = (open?.surcharge ?? 0n) + (block.surcharge ?? 0n)
+  return { last: block, gas, ...surcharge > 0n && { surcharge }, isComplete: isDue || gas >= rules.blockGas }
 }
 
-const batchOf = (next: NextHeader, before: ProverTotals, { gas, last }: OpenBatch): Batch => {
+const batchOf = (next: NextHeader, before: ProverTotals, { gas, last, surcharge = 0n }: OpenBatch): Batch => {
   const header = new Header({
     ...next,
     ...rootsOf(last),
     proverGasUsed: cappedGas(gas),
     proverFees: cappedWei(gas * next.proverPrice)
   })
-  return { header, height: last.height, totals: addBlocks(before, [header]) }
+  const added = surcharge > 0n && { surcharge: cappedGas(surcharge) }
+  return { header, height: last.height, ...added, totals: addBlocks(before, [header]) }
 }
 
 /** @param multiplier the provers' multiplier for the time of the last block: `FinalSignal.ts` */
@@ -119,5 +126,5 @@ export const restartBatch = ({ price }: BatchRules, anchor: Anchor, block: Sourc
     timestamp: block.timestamp,
     hashing: "keccak256"
   }
-  return { ...batchOf(next, anchor.totals, { last: block, gas: block.gas }), from: block.height }
+  return { ...batchOf(next, anchor.totals, { ...block, last: block }), from: block.height }
 }

@@ -20,6 +20,7 @@ import type { Pace } from "./Offer.ts"
 import type { RestartPlan } from "./Restart.ts"
 import type { SourceBlock } from "./SourceChain.ts"
 import { restartedAt, type Standing } from "./Standing.ts"
+import { isSameSchedule } from "./Surcharge.ts"
 import type { TermChanges } from "./Terms.ts"
 
 /** In milliseconds. */
@@ -324,11 +325,14 @@ export const dispute = (
 
 /**
  * Whether late terms can explain why the node's blocks give another batch than the stored one. They change where a
- * batch ends and what it costs, and never the gas or the roots of the same blocks.
+ * batch ends and what it costs, and never the roots of the same blocks. Only another schedule changes their gas.
  */
-export const differsByTerms = (changes: TermChanges, stored: Batch, computed: Batch): boolean =>
-  changes.some(({ fromBatch }) => fromBatch <= stored.header.number) &&
-  (stored.height !== computed.height || stored.header.proverPrice !== computed.header.proverPrice)
+export const differsByTerms = (first: BatchRules, changes: TermChanges, stored: Batch, computed: Batch): boolean => {
+  const due = changes.filter(({ fromBatch }) => fromBatch <= stored.header.number)
+  const differsIn = (field: "proverGasUsed" | "proverPrice"): boolean => stored.header[field] !== computed.header[field]
+  if (stored.height !== computed.height || differsIn("proverPrice")) return due.length > 0
+  return differsIn("proverGasUsed") && due.some(({ schedule }) => !isSameSchedule(schedule, first.schedule))
+}
 
 export const afterNoCut = (state: Making, { id }: Checkpoint, at: number): Making => ({ ...state, noCut: { id, at } })
 

@@ -9,7 +9,7 @@
  * 16 is that of 18, 20 and 22. To catch up to 20, a poster registers 16 and 20. Other numbers
  * are offered only for blocks that are overdue (`Pause.ts`).
  */
-import { Schema } from "effect"
+import { Array, Schema } from "effect"
 import { ChainTotal } from "../Amount.ts"
 import { Checkpoint, nextCheckpoint } from "../Checkpoint.ts"
 import { CheckpointId, HexBytes } from "../Hash.ts"
@@ -48,12 +48,26 @@ export const Offer = Schema.Struct({
   withdrawn: Schema.optionalKey(Schema.Array(Schema.Int).check(Schema.isMaxLength(mostTaken))),
   /** If its ledger has restarted: the total of prover fees before the newest restart, in wei. */
   inheritedFees: Schema.optionalKey(ChainTotal),
-  /** The changes of terms that it runs with, if there are any. */
+  /** The changes of terms that it runs with, if there are any: see `statedTerms`. */
   terms: Schema.optionalKey(TermChanges),
+  laterTerms: Schema.optionalKey(TermChanges),
   /** Why the validator signs no further batches. */
   trouble: Schema.optionalKey(Schema.String)
 })
 export type Offer = typeof Offer.Type
+
+type StatedTerms = Pick<Offer, "laterTerms" | "terms">
+
+/**
+ * A mirror of 0.5.0 learns `terms` from offers, and drops the fields that it does not know. It would store a change
+ * without its schedule, and keep that list even after an upgrade. So such changes are in a field that it does not read.
+ */
+export const statedTerms = (changes: TermChanges): StatedTerms => {
+  const [terms, laterTerms] = Array.splitWhere(changes, ({ schedule }) => schedule !== undefined)
+  return { ...terms.length > 0 && { terms }, ...laterTerms.length > 0 && { laterTerms } }
+}
+
+export const termsIn = ({ laterTerms = [], terms = [] }: StatedTerms): TermChanges => [...terms, ...laterTerms]
 
 export const Signed = Schema.Struct({ checkpoint: Checkpoint, signature: HexBytes })
 export type Signed = typeof Signed.Type
@@ -81,7 +95,7 @@ const spanOf = ({ checkpointInterval: interval, maxBlocks }: Pace): number => {
 export const offeredNumbers = (pace: Pace, head: number, overdue: ReadonlyArray<number> = []): ReadonlyArray<number> => {
   const { checkpointInterval: interval } = pace
   const length = most.steps * spanOf(pace) / interval
-  const multiples = Array.from({ length }, (_, i) => interval * (Math.floor(head / interval) + 1 + i))
+  const multiples = Array.makeBy(length, (i) => interval * (Math.floor(head / interval) + 1 + i))
   const others = overdue.filter((number) => head < number && number < multiples.at(-1)!)
   return [...new Set([...multiples, ...others])].sort((one, other) => one - other)
 }

@@ -16,6 +16,7 @@ import { gasOfUpdate, postingGas, type UpdateGas, worstShape } from "../fees/Rec
 import { day } from "../SpanText.ts"
 import { overdueAfter, pausedAfter } from "./Pause.ts"
 import { type BatchPace, batchPace, type BatchSize, meanGas, timesTraffic, type Traffic } from "./Traffic.ts"
+import type { Costliest } from "./WorstCase.ts"
 
 /** What one worker of a proof system does. */
 export interface ProofSpeed {
@@ -28,6 +29,7 @@ export interface ProofSpeed {
   readonly maxBlockGas: number
   /** A node ends its first attempt at a batch's proof after this time. */
   readonly timeLimit?: number
+  readonly costliest?: Costliest
 }
 
 /** The rate is that of Ethereum's blocks on eight RTX 5090. The other figures are guesses. */

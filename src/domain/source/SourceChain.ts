@@ -6,6 +6,7 @@ import { Uint64 } from "../Amount.ts"
 import { defaulting } from "../Defaulting.ts"
 import { FiniteDuration } from "../FiniteDuration.ts"
 import { Bytes32 } from "../Hash.ts"
+import { GasSchedule } from "./Surcharge.ts"
 
 export const Height = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 
@@ -22,7 +23,10 @@ export const SourceBlock = Schema.Struct({
   /** Seconds since 1970. */
   timestamp: Uint64
 })
-export type SourceBlock = typeof SourceBlock.Type
+export type SourceBlock = typeof SourceBlock.Type & {
+  /** The part of `gas` that a schedule has added to the execution gas. */
+  readonly surcharge?: bigint
+}
 
 /** As seconds, this is in the year 5138. */
 const impossibleTime = 10n ** 11n
@@ -41,7 +45,7 @@ export interface Restart {
 }
 
 /** Ethereum finalises a block within three epochs, which is 19.2 minutes. */
-const usualSignalDelay = Duration.minutes(20)
+export const usualSignalDelay = Duration.minutes(20)
 
 const Finality = Schema.Union([Schema.Literals(["finalized", "safe", "latest"]), Height]).annotate({
   expected: `"finalized", "safe", "latest", or a depth in blocks, such as 64`
@@ -60,6 +64,10 @@ export const SourceRules = Schema.Struct({
   }),
   transactionGas: Schema.optionalKey(Height).annotateKey({
     description: "For `cometbft`: the gas that each transaction counts beyond what the application reports. Default: 0"
+  }),
+  schedule: Schema.optionalKey(GasSchedule).annotateKey({
+    description: "The prover gas that costly work adds, from the first batch on: the `surcharges` of the key folder's " +
+      "schedule.json. Default: none"
   }),
   inbox: Schema.optionalKey(Schema.Boolean).annotateKey({
     description: "For `command`: each header gets the `inbox` that the command states. Default: false"

@@ -15,6 +15,7 @@ import { AmountWithUnit } from "../Ether.ts"
 import { highestPrice, PriceRule, usualRule } from "../fees/ProverPrice.ts"
 import { FiniteDuration } from "../FiniteDuration.ts"
 import type { BatchRules } from "./Batch.ts"
+import { GasSchedule, isSameSchedule } from "./Surcharge.ts"
 
 export const Price = AmountWithUnit.check(
   Schema.makeFilter((wei: bigint) => wei <= highestPrice || "a price for one unit of gas, below 18 ETH")
@@ -28,7 +29,9 @@ export const TermChange = Schema.Struct({
   blockGas: Schema.Int.check(Schema.isGreaterThanOrEqualTo(2)),
   blockTime: FiniteDuration.check(
     Schema.makeFilter((time: Duration.Duration) => Duration.toMillis(time) >= 1 || "at least a millisecond")
-  )
+  ),
+  /** Without it, prover gas is execution gas. */
+  schedule: Schema.optionalKey(GasSchedule)
 }).check(
   Schema.makeFilter(({ ceiling, floor }) => (ceiling ?? floor) >= floor || "a `ceiling` that is not below the `floor`")
 )
@@ -39,13 +42,20 @@ export const mostChanges = 2_048
 export const TermChanges = Schema.Array(TermChange).check(Schema.isMaxLength(mostChanges))
 export type TermChanges = typeof TermChanges.Type
 
+/** A rollup's values with the schedule that it was deployed with, which `join.json` keeps in `source`. */
+export const firstRulesOf = <Rules extends BatchRules>(join: {
+  readonly rollup: Rules
+  readonly source?: Pick<BatchRules, "schedule"> | undefined
+}): Rules & BatchRules => ({ ...join.rollup, schedule: join.source?.schedule })
+
 /** @param first the rules that the rollup was deployed with */
 export const termsAt = (first: BatchRules, changes: TermChanges, batch: number): TermChange =>
   changes.findLast(({ fromBatch }) => fromBatch <= batch) ?? {
     fromBatch: 1,
     ...Struct.pick(first.price, ["floor", "ceiling"]),
     blockGas: Number(first.blockGas),
-    blockTime: first.blockTime
+    blockTime: first.blockTime,
+    ...first.schedule && { schedule: first.schedule }
   }
 
 export const rulesAt = <Rules extends BatchRules>(first: Rules, changes: TermChanges, batch: number): Rules => {
@@ -59,12 +69,13 @@ export const rulesAt = <Rules extends BatchRules>(first: Rules, changes: TermCha
     ...Struct.pick(first.price, ["demand"]),
     ...change.ceiling !== undefined && { ceiling: ProverPrice.make(change.ceiling) }
   })
-  return { ...first, price, blockGas, blockTime: change.blockTime }
+  return { ...first, price, blockGas, blockTime: change.blockTime, schedule: change.schedule }
 }
 
 const haveSameValues = (one: TermChange, other: TermChange): boolean =>
   one.floor === other.floor && one.ceiling === other.ceiling &&
-  one.blockGas === other.blockGas && Duration.equals(one.blockTime, other.blockTime)
+  one.blockGas === other.blockGas && Duration.equals(one.blockTime, other.blockTime) &&
+  isSameSchedule(one.schedule, other.schedule)
 
 /** Whether a list is another one, or has grown from it. */
 export const startsWith = (list: TermChanges, start: TermChanges): boolean =>

@@ -8,8 +8,10 @@
 export interface Traffic {
   /** The mean time between the chain's blocks. */
   readonly blockTime: number
-  /** The gas of some typical blocks. */
+  /** The prover gas of some typical blocks. */
   readonly gas: ReadonlyArray<number>
+  /** The most execution gas that the chain allows a block. */
+  readonly gasLimit?: number
 }
 
 export interface BatchSize {

@@ -18,6 +18,7 @@ import { type Address, type Bytes32, toAddress, toHex32 } from "../../domain/Has
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import type { ProofTimes } from "../../domain/ProofTimes.ts"
 import { provingTime, type Workload } from "../../domain/source/Sizing.ts"
+import { usualSignalDelay } from "../../domain/source/SourceChain.ts"
 import { batchPace } from "../../domain/source/Traffic.ts"
 import { reviewSizes, type SizingReview } from "../../rollup/config/SizingReview.ts"
 import { sizesOf, wishesOf, workloadOf } from "../../rollup/config/Workload.ts"
@@ -93,6 +94,8 @@ export interface Market {
   readonly madeAt: (block: number) => number
   readonly openedAt: (block: number) => number
   readonly settleWithin: number | undefined
+  /** With a source, the age of the multiplier that its batches get. */
+  readonly signalDelay: number | undefined
   /** With the rules that `deploy` derives. */
   readonly terms: RollupTerms
   readonly workload: Workload | undefined
@@ -320,6 +323,7 @@ export const marketOf = (given: Setting): Market => {
     rollup,
     ...blocks,
     settleWithin: terms.settleWithin && Duration.toSeconds(terms.settleWithin),
+    signalDelay: source && Duration.toSeconds(source.signalDelay ?? usualSignalDelay),
     terms,
     workload,
     sizing: workload && reviewSizes(workload, sizesOf(terms), wishesOf(terms, true)),

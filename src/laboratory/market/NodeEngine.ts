@@ -57,7 +57,8 @@ const worldOf = (market: Market) => {
     endowment: market.reserve,
     ...hasFund(parameters) ? { consensus: { advance: market.advance } } : {},
     funds: 10n ** 23n,
-    ledger: { blockTime, checkpointInterval, price, demand: market.demand },
+    signalDelay: market.signalDelay,
+    ledger: { blockTime, checkpointInterval, price, demand: market.demand, pricesEachBlock: market.signalDelay !== undefined },
     chain: {
       gasPrice: gasPriceAt(market, 0),
       gas: gasOf(market),

@@ -13,6 +13,8 @@ import { type Scenario, usualProving } from "./Scenario.ts"
 export interface SourceLoad {
   readonly traffic: Traffic
   readonly speed: Partial<ProofSpeed>
+  /** Default: that of `source.signalDelay`. */
+  readonly signalDelay?: Duration.Duration | undefined
 }
 
 /** The most that shocks and chance multiply the demand by. */

@@ -1,7 +1,7 @@
 /**
  * Reads a rollup and a scenario with its files, and makes a setting for each of its cases.
  */
-import { Duration, Effect, Option, Schema } from "effect"
+import { Duration, Effect, Option, Schema, Struct } from "effect"
 import { dirname, resolve } from "node:path"
 import { readJoinFile } from "../../chains/JoinFile.ts"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
@@ -12,7 +12,7 @@ import { batchPace, timesTraffic } from "../../domain/source/Traffic.ts"
 import { withSizes } from "../../rollup/config/readRollupFile.ts"
 import { trafficWarnings } from "../../rollup/config/TrafficReview.ts"
 import { explainAssumed, readSpeed, sizesOf, trafficOf } from "../../rollup/config/Workload.ts"
-import { StatedTraffic } from "../../rollup/sources/SourceSection.ts"
+import { SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { defaultsBeside } from "../../rollup/config/Defaults.ts"
 import { statedGasWarning } from "../../rollup/refund/StatedGas.ts"
 import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
@@ -106,7 +106,7 @@ const changeWarnings = Effect.fnUntraced(function*(config: string) {
   ]
 }, Effect.orElseSucceed(() => []))
 
-const WithTraffic = Schema.Struct({ source: Schema.Struct({ traffic: StatedTraffic }) })
+const WithSource = Schema.Struct({ source: Schema.Struct(Struct.pick(SourceSection.fields, ["signalDelay", "traffic"])) })
 
 type Demanded = Pick<Setting, "scenario" | "source" | "terms">
 
@@ -142,9 +142,9 @@ export const readStudy = Effect.fnUntraced(function*(config: string, given: Scen
   const speed = keys === undefined || given.proving.system !== undefined ? {} : yield* readSpeed(keys)
   const encoding = speed.encodeTime !== undefined && { encodeTime: Duration.millis(speed.encodeTime) }
   const scenario: Scenario = { ...given, proving: { ...encoding, ...given.proving } }
-  const traffic = states(draft, "source.traffic")
-    ? trafficOf((yield* decodeDocument(WithTraffic, draft.document, "ignore")).source.traffic)
-    : undefined
+  const hasSource = states(draft, "source")
+  const section = hasSource ? (yield* decodeDocument(WithSource, draft.document, "ignore")).source : undefined
+  const traffic = section?.traffic && trafficOf(section.traffic)
   const named = scenario.proving.system
   const own = Option.filter(ofKeys, ({ id }) => named === undefined || named === id)
   const system: SystemTraits = Option.getOrElse(own, () => {
@@ -153,8 +153,7 @@ export const readStudy = Effect.fnUntraced(function*(config: string, given: Scen
   const times = yield* loadTimes(scenario)
   const fees = yield* loadFees(scenario)
   const [provingTimes, recordedPeak] = [times.seconds, scenario.l1.fees === "fitted" ? undefined : fees.read?.highest]
-  const hasSource = states(draft, "source")
-  const source = hasSource ? sourceLoadOf({ provingTimes, scenario, terms }, traffic, speed) : undefined
+  const source = section && { ...sourceLoadOf({ provingTimes, scenario, terms }, traffic, speed), signalDelay: section.signalDelay }
   const common = { draft, terms, system, scenario, provingTimes, recordedPeak, hasSource, source }
   yield* checkLength(config, common)
   const unmeasured = node !== undefined && traffic === undefined

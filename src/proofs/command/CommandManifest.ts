@@ -73,6 +73,7 @@ export const CommandManifest = Schema.Struct({
   ),
   verifyingKeys: field("The answer of the verifier's `verifyingKeysHash`", Bytes32),
   developmentOnly: field("Whether the maker of the keys can forge proofs", Schema.Boolean),
+  witnesses: field("False if the proofs read no witness of a source, as mocks do", Schema.optionalKey(Schema.Boolean)),
   maxBlocks: field(
     "The most blocks in one update, limited by what L1 verifies in one transaction",
     defaulting(natural, 16)

@@ -82,6 +82,12 @@ const decodeRef = Schema.decodeUnknownOption(BlockRef)
 export const aboutOf = (id: JobId): Option.Option<{ readonly kind: ProofJobKind; readonly block: BlockRef }> =>
   Option.flatMap(decodeName(id), ([kind, , number, , rest]) => Option.map(decodeRef({ number, hash: rest.split(":")[0] }), (block) => ({ kind, block })))
 
+/** The prover gas of a block's job. Other jobs have none, and so has an input that cannot be read. */
+export const proverGasOf = ({ input, kind }: JobSpec): Effect.Effect<bigint> => {
+  if (kind !== "block") return Effect.succeed(0n)
+  return Effect.match(blockClaim.decode(input), { onSuccess: ({ witness }) => witness.header.proverGasUsed, onFailure: () => 0n })
+}
+
 /** The first block that a merge or a proof for L1 covers. */
 export const firstBlockOf = (kind: "merge" | "submission", input: Uint8Array): Effect.Effect<number, Schema.SchemaError> =>
   kind === "merge"

@@ -4,6 +4,7 @@
  */
 import { Clock, Context, type Duration, Effect, FiberHandle, FiberMap, FiberSet, Layer, Option, Queue, Stream, SubscriptionRef } from "effect"
 import os from "node:os"
+import { limitFactor } from "../../domain/ProofTimes.ts"
 import { machineMebibytes } from "../../platform/process/MachineMemory.ts"
 import { RoleFibers } from "../../platform/process/RoleFibers.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
@@ -13,7 +14,7 @@ import { measureProof } from "../../platform/telemetry/Measures.ts"
 import { reached } from "../../platform/telemetry/Traces.ts"
 import { farewell } from "./HostSession.ts"
 import { type Capabilities, Jobs, type Lease } from "./Jobs.ts"
-import { aboutOf, perform, proofSystemOf } from "./ProofJobs.ts"
+import { aboutOf, perform, proofSystemOf, proverGasOf } from "./ProofJobs.ts"
 import { timeLimitOf, withTimeLimit } from "./TimeLimit.ts"
 import { Restarts } from "./Restarts.ts"
 import { pauseAfter } from "../../platform/telemetry/Retry.ts"
@@ -25,6 +26,8 @@ export interface ProvingHost extends Pick<Capabilities, "sizes" | "cores" | "mem
   readonly name: string
   /** How long a job may report no progress. By default, its proof system says so. */
   readonly timeLimit?: Duration.Duration | undefined
+  /** The prover gas that time limits are meant for. A larger block gets more time. */
+  readonly blockGas?: bigint
 }
 
 /** By default, a host accepts jobs of any size and may use the whole machine, or all of its container. */
@@ -68,7 +71,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const jobs = yield* Jobs
       const systems = yield* allSystems
       const fibers = yield* RoleFibers
-      const { name, timeLimit, ...machine } = yield* ProvingHost
+      const { blockGas = Infinity, name, timeLimit, ...machine } = yield* ProvingHost
       const slots = Math.max(...systems.map(({ capacity }) => capacity))
       const host = yield* jobs.host({
         name,
@@ -102,7 +105,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const system = systems.find((each) => proofSystemOf(each) === spec.requires.proofSystem)
           if (system !== undefined) yield* restarts.restartIfFailing(system, attempt)
           const stored = attempt === 1 ? undefined : Option.getOrUndefined(yield* jobs.get(job))
-          const limit = timeLimitOf(timeLimit, system, stored?.attempts ?? [])
+          const factor = limitFactor(Number(yield* proverGasOf(spec)), Number(blockGas))
+          const limit = timeLimitOf(timeLimit, system, stored?.attempts ?? [], factor)
           const output = yield* withTimeLimit({ subject: spec.subject, ...limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
             measureProof(spec.kind)

@@ -3,6 +3,7 @@
  * of progress, so a proof that keeps reporting may take any time.
  */
 import { Duration, Effect, Option, Queue } from "effect"
+import { mostDoublings } from "../../domain/ProofTimes.ts"
 import { AttemptLimit, type RequestLimit } from "../../proofs/command/RequestLimit.ts"
 import { type OnProgress, type ProofSystem, ProvingFailed, usualTimeLimit } from "../../proofs/ProofSystem.ts"
 import { WitnessFiles } from "../../proofs/WitnessFile.ts"
@@ -14,9 +15,6 @@ interface JobLimit {
   readonly ofRequest?: (usual: Duration.Duration) => RequestLimit
 }
 
-/** The most times that a default limit doubles. */
-const mostDoublings = 3
-
 /** Marks the stored reason of an attempt that the limit has ended, for all hosts. */
 const ranOut = "without progress; `proving.timeLimit` can allow more"
 
@@ -25,15 +23,19 @@ const ranOut = "without progress; `proving.timeLimit` can allow more"
  * ended, in case the proof was only slow. Other failures do not count: after a few crashes, a hang would otherwise hold
  * up the job eight times as long.
  *
- * @param configured the setting `proving.timeLimit`
+ * @param setting the operator's `proving.timeLimit`
+ * @param factor by which the job is larger than the limits assume
  */
 export const timeLimitOf = (
-  configured: Duration.Duration | undefined,
+  setting: Duration.Duration | undefined,
   system: ProofSystem["Service"] | undefined,
-  earlier: ReadonlyArray<Attempt>
+  earlier: ReadonlyArray<Attempt>,
+  factor: number = 1
 ): JobLimit => {
+  const scaled = (limit: Duration.Duration): Duration.Duration => Duration.millis(Math.ceil(factor * Duration.toMillis(limit)))
+  const configured = setting && scaled(setting)
   const doublings = Math.min(earlier.filter(({ reason }) => reason.includes(ranOut)).length, mostDoublings)
-  const grown = (usual: Duration.Duration): Duration.Duration => Duration.times(usual, 2 ** doublings)
+  const grown = (usual: Duration.Duration): Duration.Duration => Duration.times(scaled(usual), 2 ** doublings)
   return {
     limit: configured ?? grown(system?.timeLimit ?? usualTimeLimit),
     ofRequest: (usual) => ({ within: Duration.max(grown(usual), configured ?? Duration.zero), remark: ` ${ranOut}` })

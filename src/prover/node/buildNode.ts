@@ -73,7 +73,7 @@ export interface NodePlan<E = never> extends NodeOptions<E> {
   readonly data: string | undefined
   readonly proving: MachineProving
   /** This machine's name and its resources for proofs. Default: the whole machine. */
-  readonly host?: Partial<Omit<ProvingHost, "timeLimit">>
+  readonly host?: Partial<Omit<ProvingHost, "blockGas" | "timeLimit">>
   /** Undefined on a host that only proves. */
   readonly signer: Signer | undefined
   /** Whether other hosts send from the same account. */
@@ -130,7 +130,8 @@ const openSystems = Effect.fnUntraced(function*<E, E2, R>(
 
 /** Builds what every host has beside its proof systems, also one that only proves. */
 const openHost = Effect.fnUntraced(function*<E>({ addresses, data, host: given, operator }: NodePlan<E>) {
-  const host: ProvingHost = { ...yield* ProvingHost, ...given, timeLimit: operator.proving.timeLimit }
+  const limits = { timeLimit: operator.proving.timeLimit, blockGas: operator.rollup.blockGas }
+  const host: ProvingHost = { ...yield* ProvingHost, ...given, ...limits }
   return Context.mergeAll(
     Context.make(ProvingHost, host),
     yield* openTables,

@@ -41,11 +41,18 @@ const findTraffic = Effect.fnUntraced(function*(source: SourceSection, node: str
   if (source.traffic !== undefined) return Result.succeed(trafficOf(source.traffic))
   if (node === undefined) return Result.fail("no join.json is beside the file. Name a node of the chain with --source")
   return yield* openSource(source, node).pipe(
-    Effect.flatMap((opened) => Effect.result(measureTraffic(opened))),
+    Effect.flatMap((opened) => Effect.result(measureTraffic(opened, source.schedule))),
     Effect.map(Result.mapError(({ reason }) => `--source does not show it: ${reason}. Check the node, wait if the chain is new`)),
     Effect.scoped
   )
 })
+
+const findGasLimit = (source: SourceSection, node: string): Effect.Effect<number | undefined, never, FileSystem.FileSystem> =>
+  openSource(source, node).pipe(
+    Effect.flatMap(({ gasLimit }) => gasLimit ?? Effect.undefined),
+    Effect.scoped,
+    Effect.orElseSucceed(() => undefined)
+  )
 
 const knownSizes = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<Sizes | undefined> {
   const record = yield* readDeploymentRecord(folder, isDeploying)
@@ -77,9 +84,10 @@ const derive = Effect.fnUntraced(function*(document: Document, file: Unsized, wa
 export const derivedFields = Effect.fnUntraced(function*(document: Document, file: Unsized, node?: string): Reading<object> {
   const { settleWithin, source } = file
   const traffic = yield* findTraffic(source, node)
-  const measured = source.traffic === undefined && Result.isSuccess(traffic)
-    ? { source: { traffic: { ...traffic.success, blockTime: `${traffic.success.blockTime} millis` } } }
-    : {}
+  const gasLimit = node === undefined ? undefined : yield* findGasLimit(source, node)
+  const sampled = source.traffic === undefined && Result.isSuccess(traffic) &&
+    { ...traffic.success, blockTime: `${traffic.success.blockTime} millis` }
+  const measured = Result.isSuccess(traffic) ? { source: { traffic: { ...sampled, ...gasLimit && { gasLimit } } } } : {}
   const open = sizeNames.filter((name) => file[name] === undefined)
   if (settleWithin === undefined || open.length === 0) return measured
   const sizes = (yield* knownSizes(document.folder, node !== undefined)) ??

@@ -28,7 +28,7 @@ export const trafficWarnings = (
     const { source } = yield* decodeDocument(WithSource, yield* readDocument(path), "ignore")
     if (source.traffic === undefined) return []
     const stated = trafficOf(source.traffic)
-    const measured = yield* measureTraffic(yield* openSource(source, node))
+    const measured = yield* measureTraffic(yield* openSource(source, node), source.schedule)
     if (!differ(gasRate(stated), gasRate(measured)) && !differ(stated.blockTime, measured.blockTime)) return []
     return [
       `\`source.traffic\` states ${trafficText(stated)}, and --source shows ${trafficText(measured)}. ` +

@@ -1,20 +1,20 @@
 /**
  * Reads what `domain/source/Sizing.ts` needs from a rollup's file and its key folder.
  */
-import { Duration, Effect } from "effect"
+import { Duration, Effect, type FileSystem } from "effect"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { statedOrExpectedGas } from "../../domain/fees/ReceiptGas.ts"
 import { assumedSpeed, type ProofSpeed, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { proofTimesOf, readCommandManifest } from "../../proofs/command/CommandManifest.ts"
+import { readScheduleFile } from "../../proofs/command/ScheduleFile.ts"
 import type { RollupTerms } from "./RollupTerms.ts"
 import type { SourceSection, StatedTraffic } from "../sources/SourceSection.ts"
 import type { Fact } from "./Fact.ts"
 import type { Wishes } from "./SizingReview.ts"
 
-/** What a key folder's manifest says of its speed. */
-export const readSpeed = (folder: string): Effect.Effect<Partial<ProofSpeed>> =>
+const readStatedSpeed = (folder: string): Effect.Effect<Partial<ProofSpeed>> =>
   Effect.match(readCommandManifest(folder), {
     onFailure: () => ({}),
     onSuccess: (manifest) => {
@@ -29,6 +29,14 @@ export const readSpeed = (folder: string): Effect.Effect<Partial<ProofSpeed>> =>
       }
     }
   })
+
+/** What a key folder says of its speed. */
+export const readSpeed = Effect.fnUntraced(function*(
+  folder: string
+): Effect.fn.Return<Partial<ProofSpeed>, never, FileSystem.FileSystem> {
+  const costliest = (yield* Effect.orElseSucceed(readScheduleFile(folder), () => undefined))?.costliest
+  return { ...yield* readStatedSpeed(folder), ...costliest && { costliest } }
+})
 
 /** Names what a manifest leaves open. Undefined if it states all. */
 export const explainAssumed = ({ encodeTime, gasPerSecond, maxBlockGas }: Partial<ProofSpeed>): string | undefined => {
@@ -45,8 +53,8 @@ export const assumedFacts = (speed: Partial<ProofSpeed>): ReadonlyArray<Fact> =>
   return assumed === undefined ? [] : [["proofs", "assumed", assumed]]
 }
 
-export const trafficOf = ({ blockTime, gas }: StatedTraffic): Traffic => {
-  return { blockTime: Duration.toMillis(blockTime), gas: [gas].flat() }
+export const trafficOf = ({ blockTime, gas, ...limit }: StatedTraffic): Traffic => {
+  return { ...limit, blockTime: Duration.toMillis(blockTime), gas: [gas].flat() }
 }
 
 export const sizesOf = (terms: Pick<RollupTerms, keyof Sizes>): Sizes => {

@@ -21,8 +21,9 @@ import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
 import { type CreatedContract, sourcesOf, writeExplorerFiles } from "../deploy/ExplorerFiles.ts"
 import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/Rehearsal.ts"
-import { refuseOtherLedger } from "../deploy/SourceTerms.ts"
+import { refuseOtherLedger, scheduleWarnings } from "../deploy/SourceTerms.ts"
 import { withSuccessorRefunds } from "./SuccessorRefunds.ts"
+import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
 import { type Created, type Decision, type DecisionOf, type DecisionRefused, refuse, type RoleChange } from "./Proposal.ts"
 import { beside, type L1Step, nextJoinOf, type RollupFiles, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
@@ -115,7 +116,9 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const fixed = differences === undefined ? [] : fixedAmong(differences)
   if (fixed.length > 0)
     return yield* refuse(`on L1, ${fixed.join("; ")}. No upgrade can change that, so undo it in ${files.config}`)
-  for (const warning of leadWarnings(rollup.file)) yield* Effect.logWarning(warning)
+  const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(files.config), deployment), () => [])
+  const warnings = [...leadWarnings(rollup.file), ...yield* scheduleWarnings(rollup, changes)]
+  for (const warning of warnings) yield* Effect.logWarning(warning)
   return rollup
 })
 

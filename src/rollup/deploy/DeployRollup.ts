@@ -30,7 +30,7 @@ import type { Refund } from "../refund/Refunds.ts"
 import { changedGas, keptRules, refundsOf, withRefunds, withRules } from "./RollupRefunds.ts"
 import { advanceOf, reserveOf, rollupConfigOf } from "../config/RollupTerms.ts"
 import { KnownStart } from "../sources/SourceSection.ts"
-import { refuseOtherLedger, sourceFieldsOf } from "./SourceTerms.ts"
+import { refuseOtherLedger, scheduleWarnings, sourceFieldsOf } from "./SourceTerms.ts"
 import { configuredDeployment } from "./ConfiguredRollup.ts"
 import { type Deployable, readDeployable } from "./Deployable.ts"
 import { sourcesOf, writeExplorerFiles } from "./ExplorerFiles.ts"
@@ -242,11 +242,13 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
     yield* checkValidatorsOfSource(rollup, deployment, addresses)
     if (!dryRun && deployment !== before) yield* writeDeployment(addresses, deployment)
     const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(files.join), deployment), () => [])
-    yield* showPreview(rollup, yield* reviewSource(rollup.file, node, { isNew: false }), undefined, [], changes)
+    yield* showPreview(rollup, yield* reviewSource({ ...rollup.file, changes }, node, { isNew: false }), undefined, [], changes)
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
     return dryRun ? undefined : { deployment, rollup }
   }
   yield* checkReach(stated)
+  const [unprovable] = yield* scheduleWarnings(stated, [])
+  if (unprovable !== undefined) return yield* new DeploymentFailed({ step: "the check of the key folders", reason: unprovable })
   const { plan, refunds, rollup, started } = yield* planOrResume(stated, path)
   const { options } = rollup
   const cost = yield* rehearse(options, plan.creations, reserveOf(rollup.file) + advanceOf(rollup.file))

@@ -25,7 +25,8 @@ import { sharingWarnings, summariseMarket, summariseRefunds, withoutMarket } fro
 import type { Fact } from "../config/Fact.ts"
 import { marketWarnings } from "./MarketWarnings.ts"
 import type { CreationCost } from "./Rehearsal.ts"
-import { sourceWarning } from "./SourceReview.ts"
+import { sourceWarnings } from "./SourceReview.ts"
+import { scheduleWarnings } from "./SourceTerms.ts"
 
 const withoutCuts = "this turns `source.closeOnPause` off. If a pause has ever ended a batch, a validator with the new " +
   "join.json takes that batch for a fork, and stops. Remove the field, unless the chain has never paused"
@@ -80,6 +81,7 @@ const forecastOf = (rollup: Deployable, changes: TermChanges, gasPrice: GasMarke
     terms: file,
     account: file.l1,
     hasSource: file.source !== undefined,
+    schedule: file.source?.schedule,
     workload: sourceWorkload(file, systems[0], speed),
     gasPrice,
     mindsGas: !isDevelopmentChain(options.chainId)
@@ -126,13 +128,14 @@ export const showPreview = (
     const facts = [...forecast.facts, ...assumed, ...costs ?? [], ...governance.facts]
     const baseFee = isDevelopmentChain(options.chainId) ? undefined : cost?.baseFee
     const warnings = [
-      ...findings.flatMap(sourceWarning),
+      ...sourceWarnings(findings),
       ...options.verifiers.some(({ system }) => system === "ultrahonk") ? [barretenbergFault] : [],
       ...yield* trafficWarnings(rollup.path, rollup.node),
       ...sizing?.warnings ?? [],
       ...forecast.warnings,
       ...cost === undefined ? [] : yield* likelyMistakes(file, rollup.at),
       ...warningsOf(file),
+      ...yield* scheduleWarnings(rollup, changes),
       ...file.source?.closeOnPause === false ? yield* cutWarnings(rollup) : [],
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
       ...baseFee === undefined ? [] : marketWarnings(file, baseFee),

@@ -5,6 +5,7 @@ import { Effect, type FileSystem, type Scope } from "effect"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
 import type { Bytes32 } from "../../domain/Hash.ts"
+import type { TermChanges } from "../../domain/source/Terms.ts"
 import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { openSource } from "../sources/openSource.ts"
 import { examineSource, type SourceFinding } from "../sources/SourceCheck.ts"
@@ -12,6 +13,7 @@ import type { SourceSection } from "../sources/SourceSection.ts"
 
 export interface SourcedRollup {
   readonly source?: SourceSection | undefined
+  readonly changes?: TermChanges
   readonly l1?: { readonly chainId: number; readonly url?: ProviderUrls | undefined } | undefined
 }
 
@@ -29,18 +31,24 @@ export const concernsProofs = ({ subject }: SourceFinding): boolean => /^(client
 
 /** Finds nothing for a rollup without a source, or without a node to ask. */
 export const reviewSource = Effect.fnUntraced(function*(
-  { l1, source }: SourcedRollup,
+  { changes = [], l1, source }: SourcedRollup,
   node: string | undefined,
   { isNew }: { readonly isNew: boolean }
 ): Effect.fn.Return<ReadonlyArray<SourceFinding>, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
   if (source === undefined || node === undefined) return []
   const findings = yield* examineSource(yield* openSource(source, node), {
     start: source.start,
+    schedule: (changes.at(-1) ?? source).schedule,
     firstUnproven: isNew ? (source.start?.height ?? source.height ?? Infinity) + 1 : undefined,
     l1: l1 && { chainId: l1.chainId, hasBlock: hasBlock(l1.chainId, l1.url) }
   })
   return source.witnesses === false ? findings.filter((finding) => !concernsProofs(finding)) : findings
 }, Effect.scoped)
 
-export const sourceWarning = (finding: SourceFinding): ReadonlyArray<string> =>
-  "cure" in finding ? [`the source's ${finding.subject}: ${finding.text}. ${finding.cure}`] : []
+/** Findings with the same cure share a warning, so that each cure is said once. */
+export const sourceWarnings = (findings: ReadonlyArray<SourceFinding>): ReadonlyArray<string> => {
+  const byCure = Map.groupBy(findings.filter((finding) => "cure" in finding), ({ cure }) => cure)
+  return Array.from(byCure, ([cure, alike]) => {
+    return `${alike.map(({ subject, text }) => `the source's ${subject}: ${text}`).join("; ")}. ${cure}`
+  })
+}

@@ -4,8 +4,12 @@
  */
 import { Duration, Effect, type FileSystem, Option } from "effect"
 import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
+import { scheduleText } from "../../domain/source/Surcharge.ts"
+import type { TermChanges } from "../../domain/source/Terms.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { findUnscheduled } from "../../proofs/command/ScheduleFile.ts"
 import type { RollupFile } from "../config/RollupFile.ts"
+import type { ConfiguredRollup } from "./ConfiguredRollup.ts"
 
 /** Provers read the ledger from the validators, unless the rollup names other servers. */
 export const sourceFieldsOf = (
@@ -21,6 +25,7 @@ export const sourceFieldsOf = (
 /** The values that headers depend on, by their names in `rollup.json`. */
 export const ledgerTermsOf = ({ rollup: { blockGas, blockTime, price }, source }: JoinFile): Record<string, string> => ({
   "source.transactionGas": String(source?.transactionGas ?? 0),
+  "source.schedule": scheduleText(source?.schedule),
   "source.signalDelay": `${Duration.toSeconds(source?.signalDelay ?? Duration.zero)} seconds`,
   "price.floor": `${price.floor} wei`,
   "price.ceiling": price.ceiling === undefined ? "none" : `${price.ceiling} wei`,
@@ -29,9 +34,24 @@ export const ledgerTermsOf = ({ rollup: { blockGas, blockTime, price }, source }
   blockTime: `${Duration.toSeconds(blockTime)} seconds`
 })
 
-/** Earlier releases also stored `source.kind`, but the way of asking a node changes no header. */
+/** Earlier releases also stored `source.kind`, but the way of asking a node changes no header. They had no schedule. */
 export const changedTerms = (before: Record<string, string>, now: Record<string, string>): ReadonlyArray<string> =>
-  Object.entries(before).flatMap(([name, value]) => (now[name] ?? value) === value ? [] : [`\`${name}\` was ${value}, and is ${now[name]}`])
+  Object.entries({ "source.schedule": "none", ...before }).flatMap(([name, value]) =>
+    (now[name] ?? value) === value ? [] : [`\`${name}\` was ${value}, and is ${now[name]}`]
+  )
+
+/** Finds key folders whose program would refuse the surcharges of the newest terms. */
+export const scheduleWarnings = (
+  { at, file }: Pick<ConfiguredRollup, "at" | "file">,
+  changes: TermChanges
+): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> => {
+  if ((changes.at(-1) ?? file.source)?.schedule === undefined) return Effect.succeed([])
+  const cure = "Name a key folder with a schedule, or do without one, as docs/rollup/costly-blocks.md describes"
+  return Effect.match(findUnscheduled(file.proofSystems.map(({ keys }) => at(keys))), {
+    onSuccess: (problem) => problem === undefined ? [] : [`the rollup's terms have a schedule, but ${problem}. ${cure}`],
+    onFailure: ({ message }) => [message]
+  })
+}
 
 /** Refuses a configuration that would give a deployed rollup's source other headers. */
 export const refuseOtherLedger = Effect.fnUntraced(function*(
@@ -43,6 +63,6 @@ export const refuseOtherLedger = Effect.fnUntraced(function*(
   const changes = present?.source === undefined ? [] : changedTerms(ledgerTermsOf(present), ledgerTermsOf(next))
   if (changes.length === 0) return
   const reason = `${changes.join("; ")}. Validators would compute other headers than L1 has, so undo the change. ` +
-    "`lignum terms change` sets another floor, ceiling, `blockGas` or `blockTime` for future batches"
+    "`lignum terms change` sets another floor, ceiling, `blockGas`, `blockTime` or schedule for future batches"
   return yield* new ConfigurationUnusable({ path, reason })
 })

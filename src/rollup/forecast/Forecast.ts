@@ -10,6 +10,7 @@ import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
 import { forecast, type Workload } from "../../domain/source/Sizing.ts"
+import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import { day } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
@@ -20,12 +21,14 @@ import { sizesOf, wishesOf } from "../config/Workload.ts"
 import { costFacts } from "./CostFacts.ts"
 import { limitFacts, limitsOn, limitWarnings } from "./DailyLimits.ts"
 import { absenceFacts } from "./Sharing.ts"
+import { reviewWorstCase } from "./WorstFacts.ts"
 
 export interface Plan {
   /** With complete market rules. */
   readonly terms: RollupTerms
   readonly account: Pick<RollupFile["l1"], "dailyBudget" | "dailyPayments">
   readonly hasSource: boolean
+  readonly schedule?: GasSchedule | undefined
   /** Undefined unless the traffic of a source is known. The forecast then counts half-full blocks. */
   readonly workload: Workload | undefined
   readonly gasPrice: GasMarket
@@ -37,19 +40,19 @@ export interface RollupForecast {
   readonly cost: DailyCost
   readonly sizing: SizingReview | undefined
   readonly facts: ReadonlyArray<Fact>
-  /** Name the daily limits that the cost exceeds. Those of the sizes are in `sizing`. */
+  /** Name the daily limits that the cost exceeds, and batches that no time limit bears. Those of the sizes are in `sizing`. */
   readonly warnings: ReadonlyArray<string>
 }
 
 /** The plan from a change in `terms.json` on. The contracts keep their rules. */
 export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
   if (change === undefined) return plan
-  const { blockGas, blockTime, floor } = change
+  const { blockGas, blockTime, floor, schedule } = change
   const price = { ...plan.terms.price, floor: ProverPrice.make(floor) }
-  return { ...plan, terms: { ...plan.terms, blockGas, blockTime, price } }
+  return { ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
 }
 
-const loadOf = ({ terms, workload }: Plan): DailyLoad => {
+export const loadOf = ({ terms, workload }: Plan): DailyLoad => {
   const usual = workload && forecast(workload, sizesOf(terms))
   const { gas, time } = usual?.batch ?? { gas: terms.blockGas / 2, time: Duration.toMillis(terms.blockTime) }
   const blocks = day / time
@@ -79,10 +82,11 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
   const assumed = { costTerms: costTermsOf(plan), gasPrice, load: loadOf(plan), isMeasured: sizing !== undefined }
   const costs = costFacts({ ...assumed, cost, hasSource, inSpike })
   const waits = [...sizing?.facts ?? [], ...absenceFacts(terms.parameters, sizing?.usual.wait)]
+  const worst = workload && reviewWorstCase(workload, terms.blockGas, plan.schedule !== undefined)
   return {
     cost,
     sizing,
-    facts: [...waits, ...costs, ...limitFacts(limits, cost, inSpike)],
-    warnings: limitWarnings(limits, cost)
+    facts: [...waits, ...worst?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike)],
+    warnings: [...limitWarnings(limits, cost), ...worst?.warnings ?? []]
   }
 }

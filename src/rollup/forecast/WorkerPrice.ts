@@ -8,15 +8,10 @@
  * for each unit of gas, and the price is 0.00047 gwei.
  */
 import type { RewardShares } from "../../domain/contracts/Rewards.ts"
+import { roundedUp } from "../../domain/fees/CostRise.ts"
 import { proofsOfEach, type ProofSpeed, provingTime, workerLoad } from "../../domain/source/Sizing.ts"
 
 const hour = 3_600_000
-
-/** Rounds up to two digits, because the cost is an estimate. */
-const roundedUp = (wei: bigint): bigint => {
-  const unit = 10n ** BigInt(Math.max(String(wei).length - 2, 0))
-  return (wei + unit - 1n) / unit * unit
-}
 
 /**
  * In wei, for half-full batches. The settlement fund pays the fixed cost of emptier ones.

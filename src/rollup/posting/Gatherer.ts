@@ -13,7 +13,7 @@ import type { CheckpointId } from "../../domain/Hash.ts"
 import { quorumOf, type ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { type Answer, inheritedFeesOf, withdrawnNumbers } from "../../domain/source/Consent.ts"
 import { Gathering } from "../../domain/source/Gathering.ts"
-import { Offer, Signed } from "../../domain/source/Offer.ts"
+import { Offer, Signed, termsIn } from "../../domain/source/Offer.ts"
 import { type LastAnswer, quorumWait, type Wait } from "../../domain/source/QuorumWait.ts"
 import { type Mismatch, mismatchOf } from "../../domain/source/Terms.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
@@ -258,12 +258,12 @@ class Gatherer {
     offer: Offer,
     gathering: Gathering
   ): Effect.fn.Return<Fault | undefined, Fault, HttpClient.HttpClient> {
-    const { checkpoints: offered, head, newest = 0, publicKey, terms: own = [], trouble } = offer
+    const { checkpoints: offered, head, newest = 0, publicKey, trouble } = offer
     const { index } = member
     const { terms } = this.#parts
     if (publicKey !== member.publicKey) return yield* Effect.fail(wrong("it runs with another key than L1 has for it"))
     this.#hearObjections(member, offer, gathering)
-    const mismatch = terms && mismatchOf(terms.first, terms.changes, own)
+    const mismatch = terms && mismatchOf(terms.first, terms.changes, termsIn(offer))
     yield* this.#reportTerms(member, mismatch)
     // A signature under the old terms would keep the validator from ever signing that number under the new ones.
     const checkpoints = mismatch?.lacks ? offered.filter(({ number }) => number < mismatch.batch) : offered

@@ -11,6 +11,7 @@ import { layerMovingLedger } from "../../chains/ledger/MovingLedger.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
 import { toAddress } from "../../domain/Hash.ts"
+import { firstRulesOf } from "../../domain/source/Terms.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
 import { streamLimits } from "../../platform/net/JsonAnswers.ts"
@@ -25,6 +26,7 @@ import { followRollupFile } from "../config/RunningRollupFile.ts"
 import { serveL1 } from "../sequencer/L1Connection.ts"
 import { makePriceSignals } from "../sequencer/PriceSignals.ts"
 import { sequencerRoutes } from "../sequencer/SequencerServer.ts"
+import { gasCostRoute } from "./GasCostRoute.ts"
 import { layerGatherer } from "./Gatherer.ts"
 import { viewFile } from "../../chains/l1/view/ViewFile.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
@@ -65,8 +67,11 @@ const watchRoutes = ({ account, hostNames, join, registersOnly, running, settleW
 }
 
 const postForValidators = Effect.fnUntraced(function*(rollup: Posted, listen: Address) {
-  const terms = yield* KnownTerms.follow(rollup.join.rollup, yield* termsReader(rollup.at("terms.json"), rollup.join))
-  const url = yield* listenHttp(yield* watchRoutes(rollup, terms), listen, streamLimits)
+  const terms = yield* KnownTerms.follow(firstRulesOf(rollup.join), yield* termsReader(rollup.at("terms.json"), rollup.join))
+  const urls = (): ReadonlyArray<string> => (rollup.running.join.validators ?? []).map((validator) => validator.url)
+  const costRoute = gasCostRoute({ cost: yield* makeCostReader(rollup), urls })
+  const gasCost = yield* Effect.provideContext(costRoute, yield* Layer.build(RemoteLedger.layerHttp))
+  const url = yield* listenHttp(Layer.merge(gasCost, yield* watchRoutes(rollup, terms)), listen, streamLimits)
   const validators = Effect.sync(() => rollup.running.join.validators)
   const gatherer = Layer.provide(layerGatherer({ ...rollup, validators, terms }), RemoteLedger.layerHttp)
   yield* superviseLoops({ poster: postFrom(gatherer, rollup) })

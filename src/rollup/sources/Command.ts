@@ -7,6 +7,7 @@ import { join } from "node:path"
 import { keccak256 } from "viem/utils"
 import { Bytes32, HexBytes } from "../../domain/Hash.ts"
 import { Height, SourceBlock, type SourceRules } from "../../domain/source/SourceChain.ts"
+import { Usage } from "../../domain/source/Surcharge.ts"
 import { decodeDocument, documentOf } from "../../platform/config/ConfigurationFile.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { scratchFolder, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
@@ -55,12 +56,19 @@ const converse = Effect.fnUntraced(function*(
     )
 })
 
-/** An older program may use these names for its own ends. So `parts` counts only if it is `true`, and `head` if it is a height. */
-const Final = Schema.Struct({ height: Height, parts: Schema.optionalKey(Schema.Unknown), head: Schema.optionalKey(Schema.Unknown) })
+/** An older program may use these names for its own ends. So an offer counts only if it is `true`, and a number if it is whole. */
+const Final = Schema.Struct({
+  height: Height,
+  parts: Schema.optionalKey(Schema.Unknown),
+  usage: Schema.optionalKey(Schema.Unknown),
+  head: Schema.optionalKey(Schema.Unknown),
+  gasLimit: Schema.optionalKey(Schema.Unknown)
+})
 const isHeight = Schema.is(Height)
 const unusableHead = "the source's command states a `head` that is no block number, so lignum ignores it, and cannot tell " +
   "when the chain's finality stops. Write it as a number without quotes, like `height`"
 const Found = Schema.Struct({ part: Schema.NullOr(HexBytes) })
+const Counted = Schema.Struct({ usage: Usage })
 const Written = Schema.Struct({ file: Schema.Boolean })
 
 /** An `inbox` that the rollup has not asked for is ignored like any unknown field, because it would change hashes. */
@@ -81,23 +89,32 @@ export const commandSource = Effect.fnUntraced(function*(
   const askForWitness = yield* converse(command, limits, Duration.hours(1))
   // A third, because strangers ask for parts.
   const askForPart = yield* converse(command, limits, Duration.seconds(30))
-  let hasParts: boolean | undefined
+  let stated: typeof Final.Type | undefined
   let newest: number | undefined
   const warnOfHead = yield* Effect.cached(Effect.logWarning(unusableHead))
-  const finalHeight = Effect.flatMap(ask(Final, { request: "final" }), ({ head, height, parts }) => {
-    hasParts = parts === true
+  const finalHeight = Effect.flatMap(ask(Final, { request: "final" }), (final) => {
+    const { head, height } = stated = final
     newest = isHeight(head) ? Math.max(head, height) : height
     return Effect.as(head === undefined || isHeight(head) ? Effect.void : warnOfHead, height)
   })
+  const offers = Effect.map(Effect.suspend(() => stated === undefined ? finalHeight : Effect.void), () => stated!)
+  /** A program may take an unknown request for another one, or end on it. */
+  const expectOffer = (name: "parts" | "usage"): Effect.Effect<void, SourceFault> =>
+    Effect.flatMap(offers, (final) => {
+      return final[name] === true ? Effect.void : down(`the command serves no ${name}: its answer to "final" lacks "${name}": true`)
+    })
   const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
   return {
     finalHeight,
     // Each caller has just asked for the final height, and one answer states both.
-    head: Effect.map(Effect.suspend(() => newest === undefined ? finalHeight : Effect.void), () => ({ height: newest! })),
+    head: Effect.map(offers, () => ({ height: newest! })),
+    gasLimit: Effect.map(offers, ({ gasLimit }) => isHeight(gasLimit) ? gasLimit : undefined),
+    usage: Effect.fnUntraced(function*({ hash, height }, counters) {
+      yield* expectOffer("usage")
+      return (yield* ask(Counted, { request: "usage", height, hash, counters })).usage
+    }),
     part: Effect.fnUntraced(function*(hash) {
-      if (hasParts === undefined) yield* finalHeight
-      // A program may take an unknown request for another one, or end on it.
-      if (!hasParts) return yield* down(`the command serves no parts: its answer to "final" lacks "parts": true`)
+      yield* expectOffer("parts")
       const { part } = yield* askForPart(Found, { request: "part", hash })
       // Strangers choose the key, so this check also keeps the other entries of the node's database private.
       return Option.filter(Option.fromNullOr(part), (found) => keccak256(found) === hash)

@@ -8,7 +8,7 @@ import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { withoutKeysOf } from "../../platform/errors/MaskedUrl.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { parseLargeJson } from "./LargeJson.ts"
-import { down, pruned, type SourceFault } from "./Source.ts"
+import { faultOfNode, type SourceFault } from "./Source.ts"
 import { TimeLimits } from "./TimeLimits.ts"
 
 /** `within` is the time limit of a first attempt. */
@@ -23,9 +23,6 @@ const decodeAnswer = Schema.decodeUnknownEffect(Schema.Union([
   Schema.Struct({ error: Schema.Struct({ message: Schema.String, data: Schema.optionalKey(Schema.Unknown) }) }),
   Schema.Struct({ result: Schema.Unknown })
 ]))
-
-/** Clients share no error code for data that they lack. */
-const lacking = /prun|missing trie node|historical state|lowest height|could not find results|not persisting|null round/i
 
 /** The node has closed an idle connection, or limits its requests. A witness needs hundreds in a row that succeed. */
 const passing = /ECONNRESET|EPIPE|socket hang up|status 429|too many|rate limit/i
@@ -56,10 +53,7 @@ export const jsonRpc = Effect.fnUntraced(function*(url: string): Effect.fn.Retur
   })
   return (result, method, params, within = Duration.seconds(15)) => {
     const request = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })
-    const faultOf = (text: string): SourceFault => {
-      const reason = excerpt(withoutKeysOf(url, text))
-      return (lacking.test(reason) ? pruned : down)(`${method} failed: ${reason}`)
-    }
+    const faultOf = (text: string): SourceFault => faultOfNode(`${method} failed: ${excerpt(withoutKeysOf(url, text))}`)
     return limits.within(request, within, (progress) => post(request, progress)).pipe(
       Effect.mapError(({ reason }) => faultOf(reason)),
       retry({ what: "ask the chain's node", pause, times: 5, while: ({ reason }) => passing.test(reason) }),

@@ -4,6 +4,7 @@
 import { type Effect, type Option, Schema, type Stream } from "effect"
 import type { Bytes32, HexBytes } from "../../domain/Hash.ts"
 import type { SourceBlock } from "../../domain/source/SourceChain.ts"
+import type { Usage } from "../../domain/source/Surcharge.ts"
 import type { Call } from "./JsonRpc.ts"
 
 /** The node does not give the next final block. `code` is the alarm that says so. */
@@ -11,7 +12,9 @@ export class SourceFault extends Schema.TaggedError<SourceFault>()("SourceFault"
   code: Schema.Literals(["SourceDown", "SourceBehind", "SourcePruned", "SourceForked", "SourceRestarted"]),
   reason: Schema.String,
   /** The first block of a chain that has restarted. */
-  height: Schema.optionalKey(Schema.Int)
+  height: Schema.optionalKey(Schema.Int),
+  /** Set if the node has the block, and does not count its work. */
+  isOfSurcharge: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message(): string {
     return this.reason
@@ -25,6 +28,12 @@ export const forked = (reason: string): SourceFault => new SourceFault({ code: "
 export const restarted = (first: number): SourceFault => {
   return new SourceFault({ code: "SourceRestarted", reason: `its block ${first} has no parent`, height: first })
 }
+
+/** Clients share no error code for data that they lack. */
+const lacking = /prun|missing trie node|historical state|lowest height|could not find results|not persisting|null round/i
+
+/** @param reason has the words of a node's refusal */
+export const faultOfNode = (reason: string): SourceFault => (lacking.test(reason) ? pruned : down)(reason)
 
 /** Whether the node will never give the block. */
 export const isGone = ({ code }: SourceFault): boolean => code === "SourcePruned" || code === "SourceRestarted"
@@ -44,6 +53,10 @@ export interface Source {
   readonly block: (height: number) => Effect.Effect<SourceBlock, SourceFault>
   /** The same without its gas, where that saves the node work. */
   readonly header?: (height: number) => Effect.Effect<Omit<SourceBlock, "gas">, SourceFault>
+  /** How much of some kinds of costly work a block has (FM-1). */
+  readonly usage?: (block: SourceBlock, counters: ReadonlyArray<string>) => Effect.Effect<Usage, SourceFault>
+  /** The most execution gas that a block may have now, if the node tells it. */
+  readonly gasLimit?: Effect.Effect<number | undefined, SourceFault>
   /** What a prover needs to execute these consecutive blocks. Without it, provers get only the heights. */
   readonly witness?: (blocks: ReadonlyArray<SourceBlock>) => Stream.Stream<Uint8Array, SourceFault>
   /** The trie node, code or header with this Keccak-256, for a prover that misses it in a witness. */

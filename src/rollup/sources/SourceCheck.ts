@@ -6,9 +6,12 @@ import { Effect, Option, Result, Schema, Stream } from "effect"
 import { toHex } from "viem/utils"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { SourceBlock } from "../../domain/source/SourceChain.ts"
+import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import { clientOf, haltsOnWitness } from "./EvmClient.ts"
 import { evmPart } from "./EvmParts.ts"
+import { countsLikeGeth } from "./EvmUsage.ts"
 import type { Call } from "./JsonRpc.ts"
+import { metered } from "./Metered.ts"
 import { isGone, type Source, type SourceFault } from "./Source.ts"
 
 /** What the rollup's files say. */
@@ -16,6 +19,8 @@ export interface Expectation {
   readonly start?: SourceBlock | undefined
   /** The height from which the rollup needs witnesses, if that is known. */
   readonly firstUnproven?: number | undefined
+  /** That of the newest terms. */
+  readonly schedule?: GasSchedule | undefined
   readonly l1?: { readonly chainId: number; readonly hasBlock: (hash: Bytes32) => Effect.Effect<boolean> } | undefined
 }
 
@@ -38,6 +43,8 @@ const newerGeth = "Update the node to geth 1.17.2 or newer."
 const gethFlags = "Run geth 1.17.2 or newer with `--gcmode archive --state.scheme hash --http.api eth,debug,web3`. " +
   "geth cannot change the scheme of its data. So unless the node already has the scheme `hash`, sync a second one " +
   "with these flags and `--syncmode full` into an empty `--datadir`, and name it with --source once it has caught up."
+
+const countingCommand = "Update the source's command, so that it counts all work of the schedule, and give it an archive node."
 
 /** geth's default scheme has the states of 128 blocks. */
 const oldAfter = 200
@@ -116,6 +123,17 @@ const checkParts = Effect.fnUntraced(function*(call: Call, { stateRoot }: Source
   return fault("the node finds no trie node by its hash, so one transaction could make a batch unprovable", gethFlags)
 })
 
+/** A validator that was down for a while must count older blocks, too. */
+const checkSurcharges = Effect.fnUntraced(function*(source: Source, schedule: GasSchedule, final: SourceBlock): Checking {
+  if (source.evm !== undefined && !(yield* countsLikeGeth(source.evm))) {
+    return fault("the node counts a sample call differently from geth", gethFlags)
+  }
+  if (final.height < 1) return unchecked("the chain has too few final blocks")
+  const { block } = metered(source, schedule)
+  yield* block(Math.max(final.height - oldAfter, 1))
+  return ok(`block ${final.height} has a surcharge of ${(yield* block(final.height)).surcharge} gas`)
+})
+
 /** @param cure what to do if the node refuses a request */
 const examine = (subject: string, check: Effect.Effect<Verdict, SourceFault>, cure = otherNode): Effect.Effect<SourceFinding> =>
   Effect.match(check, {
@@ -151,10 +169,13 @@ export const examineSource = Effect.fnUntraced(function*(
   const asked = yield* Effect.result(Effect.flatMap(source.finalHeight, source.block))
   if (Result.isFailure(asked)) return [{ subject, ...fault(asked.failure.reason, otherNode) }]
   const final = asked.success
+  const { schedule } = expected
+  const counting = source.evm === undefined ? countingCommand : gethFlags
   return [
     { subject, ...ok(String(final.height)) },
     yield* examine("pace", measurePace(source, final)),
     yield* examine("start", checkStart(source, final, expected.start)),
-    ...source.evm === undefined ? [] : yield* examineEvm(source.evm, source, final, expected)
+    ...source.evm === undefined ? [] : yield* examineEvm(source.evm, source, final, expected),
+    ...schedule === undefined ? [] : [yield* examine("surcharges", checkSurcharges(source, schedule, final), counting)]
   ]
 })

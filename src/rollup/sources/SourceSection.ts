@@ -20,9 +20,10 @@ export const StatedTraffic = Schema.Struct({
     )
   ),
   gas: field(
-    "The mean gas of a block, or the gas of several typical ones",
+    "The mean gas of a block with its surcharge, or that of several typical ones",
     Schema.Union([Gas, Schema.NonEmptyArray(Gas).check(Schema.isMaxLength(10_000))])
-  )
+  ),
+  gasLimit: field("The chain's limit of a block's gas. Default: as its node tells it", Schema.optionalKey(Gas))
 })
 export type StatedTraffic = typeof StatedTraffic.Type
 
@@ -37,6 +38,7 @@ export const SourceSection = Schema.Struct({
 }).check(
   Schema.makeFilter(({ finality, kind }) => kind === "evm" || finality === undefined || "`finality` only for the kind evm"),
   Schema.makeFilter(({ inbox, kind }) => kind === "command" || !inbox || "`inbox` only for the kind command"),
+  Schema.makeFilter(({ kind, schedule }) => kind !== "cometbft" || !schedule || "`schedule` only for the kinds evm and command"),
   Schema.makeFilter(({ kind, transactionGas }) => {
     return kind === "cometbft" || transactionGas === undefined || "`transactionGas` only for the kind cometbft"
   })

@@ -2,8 +2,10 @@
  * Samples a chain's traffic. The newest minutes alone could be a night's lull, so the sample spans a day if it can.
  */
 import { Effect } from "effect"
+import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { day } from "../../domain/SpanText.ts"
+import { metered } from "./Metered.ts"
 import { behind, down, type Source, type SourceFault } from "./Source.ts"
 
 const samples = 100
@@ -22,7 +24,7 @@ const sample = Effect.fnUntraced(function*(source: Source, final: number, most: 
   return { blockTime: Math.ceil(1_000 * Number(seconds) / span), gas: blocks.map(({ gas }) => Number(gas)) }
 })
 
-export const measureTraffic = Effect.fnUntraced(function*(source: Source): Effect.fn.Return<Traffic, SourceFault> {
+const sampleDay = Effect.fnUntraced(function*(source: Source): Effect.fn.Return<Traffic, SourceFault> {
   const final = yield* source.finalHeight
   const recent = yield* sample(source, final, samples)
   const blocksADay = day / recent.blockTime
@@ -30,3 +32,7 @@ export const measureTraffic = Effect.fnUntraced(function*(source: Source): Effec
   // A pruned node has only the recent blocks.
   return yield* Effect.orElseSucceed(sample(source, final, blocksADay), () => recent)
 }, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.fail(down("the node is too slow")) }))
+
+/** If the node cannot count surcharges, the sample lacks them. The checks of the source name that fault. */
+export const measureTraffic = (source: Source, schedule?: GasSchedule): Effect.Effect<Traffic, SourceFault> =>
+  Effect.catchIf(sampleDay(metered(source, schedule)), () => schedule !== undefined, () => sampleDay(source))

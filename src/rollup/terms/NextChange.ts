@@ -5,7 +5,8 @@ import { Duration, Result } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
-import { firstDifference, mostChanges, sharedBy, startsWith, termsAt } from "../../domain/source/Terms.ts"
+import { type GasSchedule, isSameSchedule } from "../../domain/source/Surcharge.ts"
+import { firstDifference, firstRulesOf, mostChanges, sharedBy, startsWith, termsAt } from "../../domain/source/Terms.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import type { SizingReview } from "../config/SizingReview.ts"
 import type { Survey } from "./Survey.ts"
@@ -22,6 +23,7 @@ export interface Request {
   readonly ceiling?: bigint | "none" | undefined
   readonly blockGas?: number | undefined
   readonly blockTime?: Duration.Duration | undefined
+  readonly schedule?: GasSchedule | "none" | undefined
 }
 
 const usualNotice = Duration.hours(1)
@@ -52,7 +54,8 @@ const firstBatch = (survey: Survey, { fromBatch, notice, replace }: Request): Re
 /** Fails with the reason. */
 export const nextChange = (survey: Survey, request: Request): Result.Result<TermChange, string> =>
   Result.flatMap(firstBatch(survey, request), (fromBatch) => {
-    const { changes, join: { rollup }, path, validators } = survey
+    const { changes, join, path, validators } = survey
+    const rollup = firstRulesOf(join)
     if (!startsWith(changes, sharedBy(vetoOf(survey), validators.map((each) => each.changes ?? [])))) {
       return Result.fail(`the validators have changes that ${path} lacks. Get that file back from one of them`)
     }
@@ -67,13 +70,16 @@ export const nextChange = (survey: Survey, request: Request): Result.Result<Term
       const prices = `the ceiling of ${shortAmount(ceiling)} is below the floor of ${shortAmount(floor)}`
       return Result.fail(`${prices}. Name a higher one with --ceiling`)
     }
-    const change = { fromBatch, floor, ...ceiling !== "none" && { ceiling }, blockGas, blockTime }
+    const schedule = request.schedule ?? before.schedule ?? "none"
+    const optional = { ...ceiling !== "none" && { ceiling }, ...schedule !== "none" && { schedule } }
+    const change = { fromBatch, floor, blockGas, blockTime, ...optional }
     const isNew = firstDifference(rollup, changes, [...changes, change]) !== undefined
     return isNew ? Result.succeed(change) : Result.fail(`the batches from ${fromBatch} on already have these terms`)
   })
 
 export function* warningsOf(survey: Survey, change: TermChange, review: SizingReview | undefined): Generator<string> {
-  const { changes, join: { rollup }, newest } = survey
+  const { changes, join, newest } = survey
+  const rollup = firstRulesOf(join)
   const { blockGas, floor, fromBatch } = change
   const before = termsAt(rollup, changes, fromBatch)
   if (newest === undefined) yield `no validator tells its newest batch, so batch ${fromBatch} may already exist`
@@ -90,6 +96,10 @@ export function* warningsOf(survey: Survey, change: TermChange, review: SizingRe
   if (floor > 100n * before.floor || 100n * floor < before.floor) {
     yield `the floor moves over a hundredfold, from ${shortAmount(before.floor)} to ${shortAmount(floor)}: ` +
       `check the unit`
+  }
+  if (change.schedule !== undefined && !isSameSchedule(change.schedule, before.schedule)) {
+    yield `from batch ${fromBatch} on, a validator signs only if its node counts costly work, and none of 0.5.0 signs. ` +
+      "Have each run `lignum check source` with the new terms.json"
   }
   const { minPot } = rulesOf(rollup.parameters)
   if (floor * BigInt(blockGas) < minPot) {

@@ -3,11 +3,11 @@
  * asks L1 only for the price of gas.
  */
 import type { NodeServices } from "@effect/platform-node/NodeServices"
-import { Effect, type FileSystem, Schema } from "effect"
+import { Effect, type FileSystem } from "effect"
 import { dirname, resolve } from "node:path"
 import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
-import { askJson, layerHttp } from "../../chains/ledger/RemoteLedger.ts"
-import { Batch } from "../../domain/source/Batch.ts"
+import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import type { Batch } from "../../domain/source/Batch.ts"
 import type { TermChanges } from "../../domain/source/Terms.ts"
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { ConfigurationUnusable, readDocument } from "../../platform/config/ConfigurationFile.ts"
@@ -17,7 +17,7 @@ import { readSpeed, workloadOf } from "../config/Workload.ts"
 import type { Plan } from "../forecast/Forecast.ts"
 import { presentGasPrice } from "../forecast/GasPrice.ts"
 import { readTermsIfAny, termsBeside } from "./TermsFile.ts"
-import { askTerms, type ValidatorTerms } from "./ValidatorTerms.ts"
+import { askRecentBatches, askTerms, type ValidatorTerms } from "./ValidatorTerms.ts"
 
 export interface Survey {
   /** Of `terms.json`. */
@@ -36,8 +36,6 @@ interface Recent {
   readonly batchTime: number
   readonly traffic: Traffic
 }
-
-const sampledBatches = 64
 
 const recentIn = (batches: ReadonlyArray<Batch>): Recent | undefined => {
   const first = batches[0]
@@ -66,15 +64,13 @@ export const surveyTerms = (config: string): Effect.Effect<Survey, Configuration
     const median = heard.toSorted((one, other) => one.newest - other.newest)[Math.floor(heard.length / 2)]
     const known = { path, join, changes, validators, newest: median?.newest, recent: undefined }
     if (median === undefined) return known
-    const question = `batches?from=${Math.max(median.newest - sampledBatches + 1, 1)}`
-    const page = Effect.timeout(askJson(median.url, question, Schema.Array(Batch)), "10 seconds")
-    return { ...known, recent: recentIn(yield* Effect.orElseSucceed(page, () => [])) }
+    return { ...known, recent: recentIn(yield* askRecentBatches(median)) }
   }).pipe(Effect.provide(layerHttp))
 
 /** What a forecast needs, with the first terms and the recent traffic. Undefined without traffic, or without the keys. */
 export const readPlan = (
   config: string,
-  { join: { rollup: { checkpointInterval, parameters }, settling }, recent }: Survey
+  { join: { rollup: { checkpointInterval, parameters }, settling, source }, recent }: Survey
 ): Effect.Effect<Plan | undefined, never, NodeServices> =>
   Effect.gen(function*() {
     if (recent === undefined) return undefined
@@ -82,5 +78,6 @@ export const readPlan = (
     const keys = resolve(dirname(config), file.proofSystems[0].keys)
     const workload = workloadOf(file, recent.traffic, yield* readSystem(keys), yield* readSpeed(keys))
     const terms = { ...file, checkpointInterval, parameters, settling }
-    return { terms, account: file.l1, hasSource: true, workload, gasPrice: yield* presentGasPrice(file.l1), mindsGas: false }
+    const gasPrice = yield* presentGasPrice(file.l1)
+    return { terms, account: file.l1, hasSource: true, schedule: source?.schedule, workload, gasPrice, mindsGas: false }
   }).pipe(Effect.orElseSucceed(() => undefined))

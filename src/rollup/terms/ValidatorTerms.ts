@@ -5,10 +5,11 @@ import { Effect, Result, Schema, Struct } from "effect"
 import type { HttpClient } from "effect/http"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
-import { Offer } from "../../domain/source/Offer.ts"
+import { Batch } from "../../domain/source/Batch.ts"
+import { Offer, termsIn } from "../../domain/source/Offer.ts"
 import { sharedBy, type TermChanges } from "../../domain/source/Terms.ts"
 
-const Stated = Schema.Struct(Struct.pick(Offer.fields, ["newest", "terms"]))
+const Stated = Schema.Struct(Struct.pick(Offer.fields, ["laterTerms", "newest", "terms"]))
 
 export interface ValidatorTerms {
   readonly url: string
@@ -26,13 +27,22 @@ const askOne = (url: string): Asking<ValidatorTerms> =>
     Effect.timeoutOrElse({ duration: "4 seconds", orElse: () => Effect.fail({ reason: "it took over 4 seconds" }) }),
     Effect.result,
     Effect.map(Result.match({
-      onSuccess: ({ newest, terms = [] }) => ({ url, changes: terms, newest }),
+      onSuccess: (stated) => ({ url, changes: termsIn(stated), newest: stated.newest }),
       onFailure: ({ reason }) => ({ url, failure: reason })
     }))
   )
 
 export const askTerms = (urls: ReadonlyArray<string>): Asking<ReadonlyArray<ValidatorTerms>> => {
   return Effect.forEach(urls, askOne, { concurrency: "unbounded" })
+}
+
+const sampledBatches = 64
+
+/** A validator's newest batches. Empty if it does not tell them. */
+export const askRecentBatches = ({ newest, url }: Pick<ValidatorTerms, "newest" | "url">): Asking<ReadonlyArray<Batch>> => {
+  if (newest === undefined) return Effect.succeed([])
+  const page = askJson(url, `batches?from=${Math.max(newest - sampledBatches + 1, 1)}`, Schema.Array(Batch))
+  return Effect.orElseSucceed(Effect.timeout(page, "10 seconds"), () => [])
 }
 
 /** The changes that a quorum has accepted. */

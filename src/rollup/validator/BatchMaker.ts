@@ -17,6 +17,7 @@ import { firstDifference, rulesAt } from "../../domain/source/Terms.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
+import { metered } from "../sources/Metered.ts"
 import { behind, forked, isGone, type Source, type SourceFault } from "../sources/Source.ts"
 import type { KnownTerms } from "../terms/KnownTerms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
@@ -240,10 +241,10 @@ export class BatchMaker {
     const { follower, signal, source } = this.#parts
     const final = yield* source.finalHeight
     if (final < height) return yield* behind(`its final block is ${final}, and --restart-at names block ${height}`)
-    const block = inSeconds(yield* source.block(height))
+    const rules = this.#rulesAfter(anchor.number)
+    const block = inSeconds(yield* metered(source, rules.schedule).block(height))
     yield* isOver("SourceDown")
     const multiplier = yield* signal.multiplierAt(block.timestamp)
-    const rules = this.#rulesAfter(anchor.number)
     if (!isNew) return yield* this.#keep(restartBatch(rules, anchor, block, multiplier))
     const rollup = yield* follower.present
     const claimed = rollup.tip.number <= anchor.number ? yield* this.#ledger.claimed(rollup) : undefined
@@ -281,9 +282,11 @@ export class BatchMaker {
 
   readonly #read = Effect.fnUntraced(function*(this: BatchMaker, { after }: StepOf<"Read">): Doing {
     const { node, work } = this.#state
-    const block = yield* this.#blocks.after(after, node.finalHeight)
-    yield* block.height > node.highestRead ? isOver("SourceDown", "SourceIdle") : isOver("SourceDown")
-    this.#state = Making.afterBlock(this.#state, this.#rulesAfter(Making.parentNumber(work)), block)
+    const rules = this.#rulesAfter(Making.parentNumber(work))
+    const block = yield* this.#blocks.after(after, node.finalHeight, rules.schedule)
+    yield* isOver("SourceDown", "SurchargeUnknown")
+    if (block.height > node.highestRead) yield* isOver("SourceIdle")
+    this.#state = Making.afterBlock(this.#state, rules, block)
   })
 
   readonly #close = Effect.fnUntraced(function*(this: BatchMaker, { open, parent }: StepOf<"Close">): Doing {
@@ -303,7 +306,7 @@ export class BatchMaker {
 
   /** Stores a batch, unless the store has it already, or has another one that must stay. */
   readonly #keep = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Doing {
-    const { source, store } = this.#parts
+    const { rules, source, store } = this.#parts
     const { hash, number } = batch.header
     const [stored] = yield* store.at(number)
     if (stored === undefined) return yield* this.#put(batch, false)
@@ -314,7 +317,7 @@ export class BatchMaker {
     const facts = yield* this.#facts()
     const { refusal, state } = Making.dispute(this.#state, facts, number)
     this.#state = state
-    const isByTerms = Making.differsByTerms(store.changes, stored, batch) &&
+    const isByTerms = Making.differsByTerms(rules, store.changes, stored, batch) &&
       (yield* compareWithNode(source, yield* source.finalHeight, stored)) === "same"
     if (refusal !== undefined) return yield* isByTerms ? this.#waitToCutAnew(number, facts) : Effect.fail(forked(refusal))
     yield* isByTerms
@@ -345,7 +348,7 @@ export class BatchMaker {
     // A node that is always a minute late makes batches, too.
     const caughtUp = Making.parentNumber(this.#state.work) < head ? Effect.void : isOver("SourceBehind")
     const ended = isOver("StepFailing", "RevertNotFinal", "SourceForked", "SourcePruned", "SourceRestarted", "TotalsTooLow")
-    return Effect.andThen(ended, caughtUp)
+    return Effect.all([ended, isOver("SurchargeUnknown"), caughtUp], { discard: true })
   }
 
   readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault): Doing<void, StoreFault> {
@@ -353,7 +356,8 @@ export class BatchMaker {
     const code = fault._tag === "SourceFault" ? fault.code : undefined
     const disagrees = code === "SourceForked" || code === "SourceBehind" || code === "SourceRestarted"
     this.#state = disagrees ? Making.outOfStep(this.#state) : Making.afterFault(this.#state)
-    if (code !== "SourceDown") yield* isOver("SourceDown")
+    const isOfSurcharge = fault._tag === "SourceFault" && fault.isOfSurcharge === true
+    if (code !== "SourceDown" || isOfSurcharge) yield* isOver("SourceDown")
     this.#blocks.forget()
     const rollup = yield* follower.present
     if (yield* store.restoreRegistered()) this.#goOnFromNewest()
@@ -373,8 +377,9 @@ export class BatchMaker {
 
   readonly #report = Effect.fnUntraced(function*(
     this: BatchMaker,
-    { code, height, reason }: SourceFault
+    { code, height, isOfSurcharge, reason }: SourceFault
   ): Doing<void, StoreFault> {
+    if (isOfSurcharge) return yield* see({ _tag: "SurchargeUnknown", reason, batch: Making.parentNumber(this.#state.work) + 1 })
     const facts = yield* this.#facts()
     const restart = height !== undefined && { next: Making.nextOnL1(facts), height }
     yield* see({ _tag: code, reason, ...restart })

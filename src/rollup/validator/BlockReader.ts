@@ -6,6 +6,8 @@
  */
 import { Array, Effect, Result } from "effect"
 import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
+import type { GasSchedule } from "../../domain/source/Surcharge.ts"
+import { metered } from "../sources/Metered.ts"
 import { forked, restarted, type Source, type SourceFault } from "../sources/Source.ts"
 
 type Last = Pick<SourceBlock, "hash" | "height">
@@ -21,6 +23,8 @@ export const blockIfAny = (source: Source, height: number): Effect.Effect<Source
 
 export class BlockReader {
   readonly #source: Source
+  /** That of the blocks in `#ahead`. */
+  #schedule: GasSchedule | undefined
   #ahead: ReadonlyArray<SourceBlock> = []
   /** Doubles with each success. After a failure it is 1, because the load may have been the cause. */
   #width = 1
@@ -36,8 +40,15 @@ export class BlockReader {
     this.#width = 1
   }
 
-  /** The block that continues `last`, which is below the height `final`. */
-  readonly after = Effect.fnUntraced(function*(this: BlockReader, last: Last, final: number): Reading<SourceBlock> {
+  /** The block that continues `last`, which is below the height `final`. It has its prover gas under a schedule. */
+  readonly after = Effect.fnUntraced(function*(
+    this: BlockReader,
+    last: Last,
+    final: number,
+    schedule: GasSchedule | undefined
+  ): Reading<SourceBlock> {
+    if (schedule !== this.#schedule) this.forget()
+    this.#schedule = schedule
     const block = yield* Effect.catch(this.#at(last.height + 1, final), (fault) => this.#afterGap(last, final, fault))
     if (block.parentHash === last.hash) return inSeconds(block)
     if (BigInt(block.parentHash) === 0n) return yield* restarted(block.height)
@@ -48,7 +59,7 @@ export class BlockReader {
     const known = this.#ahead.find((block) => block.height === height)
     if (known !== undefined) return known
     const heights = Array.range(height, Math.min(final, height + this.#width - 1))
-    const read = (each: number) => Effect.result(this.#source.block(each))
+    const read = (each: number) => Effect.result(metered(this.#source, this.#schedule).block(each))
     const answers = yield* Effect.forEach(heights, read, { concurrency: "unbounded" })
     this.#ahead = answers.filter(Result.isSuccess).map(({ success }) => success)
     this.#width = this.#ahead.length < heights.length ? 1 : Math.min(2 * this.#width, blocksAtOnce)
@@ -61,13 +72,13 @@ export class BlockReader {
     final: number,
     fault: SourceFault
   ): Reading<SourceBlock> {
-    if (fault.code !== "SourcePruned") return yield* fault
+    if (fault.code !== "SourcePruned" || fault.isOfSurcharge) return yield* fault
     const gap = this.#gap = this.#gap?.after === last.height ? this.#gap : { after: last.height, next: last.height + 2 }
     for (const end = Math.min(final, gap.next + probes); gap.next <= end; gap.next++) {
       const block = yield* blockIfAny(this.#source, gap.next)
       if (block === undefined) continue
       this.#gap = undefined
-      return block.parentHash === last.hash ? block : yield* fault
+      return block.parentHash === last.hash ? yield* this.#at(block.height, final) : yield* fault
     }
     return yield* fault
   })

@@ -11,7 +11,7 @@ import type { CheckpointId, HexBytes } from "../../domain/Hash.ts"
 import { signDigest, type ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
 import type { Batch, BatchRules } from "../../domain/source/Batch.ts"
 import { blockedNumbers, detourAfter } from "../../domain/source/Detour.ts"
-import { type Offer, offeredCheckpoints, offeredNumbers, type Pace, type Signed } from "../../domain/source/Offer.ts"
+import { type Offer, offeredCheckpoints, offeredNumbers, type Pace, type Signed, termsIn } from "../../domain/source/Offer.ts"
 import { firstDifference } from "../../domain/source/Terms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { headOf, roundOf } from "../../chains/l1/view/Head.ts"
@@ -132,9 +132,9 @@ export class Signer {
   })
 
   /** A validator with other terms has other batches, so a number that is free for it helps no quorum. */
-  #sharesTerms({ terms = [] }: Offer): boolean {
+  #sharesTerms(offer: Offer): boolean {
     const { pace, store } = this.#parts
-    return (firstDifference(pace, store.changes, terms) ?? Infinity) > store.standing.newest.header.number
+    return (firstDifference(pace, store.changes, termsIn(offer)) ?? Infinity) > store.standing.newest.header.number
   }
 
   #onceL1IsRead<A>(work: Effect.Effect<A, Refusal>): Effect.Effect<A, Refusal> {

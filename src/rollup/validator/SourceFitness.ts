@@ -7,7 +7,7 @@
 import { Effect } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { sourceWarning } from "../deploy/SourceReview.ts"
+import { sourceWarnings } from "../deploy/SourceReview.ts"
 import type { Source } from "../sources/Source.ts"
 import { examineSource, type Expectation, type SourceFinding } from "../sources/SourceCheck.ts"
 
@@ -22,10 +22,11 @@ const conditionsIn = (findings: ReadonlyArray<SourceFinding>): ReadonlyArray<Con
 
 export const keepCheckingSource = Effect.fnUntraced(function*(
   source: Source,
-  expected: Expectation
+  expected: Expectation,
+  newestSchedule: () => Expectation["schedule"] = () => undefined
 ): Effect.fn.Return<never, never, Alarms> {
   const alarms = yield* Alarms
-  const examine = examineSource(source, expected)
+  const examine = Effect.suspend(() => examineSource(source, { ...expected, schedule: newestSchedule() }))
   let hasLogged = false
   while (true) {
     const first = yield* examine
@@ -36,7 +37,7 @@ export const keepCheckingSource = Effect.fnUntraced(function*(
     if (!isDown) yield* alarms.observe("the checks of the node", conditionsIn(findings))
     // A limit matters only to some proof programs, and no operator can end it.
     const limits: ReadonlyArray<SourceFinding> = hasLogged ? [] : findings.filter(({ result }) => result === "limit")
-    yield* Effect.forEach(limits.flatMap(sourceWarning), (line) => Effect.logInfo(line))
+    yield* Effect.forEach(sourceWarnings(limits), (line) => Effect.logInfo(line))
     hasLogged ||= limits.length > 0
     yield* Effect.sleep(isDown ? "30 seconds" : "5 minutes")
   }

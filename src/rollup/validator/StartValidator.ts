@@ -132,7 +132,8 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
   const watching = startWatch({ program: "validator", join, running, own, settleWithin, terms, url: options.l1 })
   const watch = yield* Effect.provideContext(watching, services)
   const l1 = { chainId: join.chainId, hasBlock: hasBlock(join.chainId, options.l1) }
-  yield* Effect.forkScoped(Effect.provideContext(keepCheckingSource(parts.source, { l1 }), services))
+  const checking = keepCheckingSource(parts.source, { l1 }, () => (terms.changes.at(-1) ?? join.source)?.schedule)
+  yield* Effect.forkScoped(Effect.provideContext(checking, services))
   const warn = () =>
     Effect.logWarning(
       `L1 has not shown the rollup yet. Check that --l1 is chain ${join.chainId}, and has the registry ${join.registry}`

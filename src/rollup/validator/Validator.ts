@@ -19,8 +19,9 @@ import { type Ledger, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { RunningJoin } from "../../chains/RunningJoin.ts"
 import type { ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
-import type { Offer, Signed } from "../../domain/source/Offer.ts"
+import { type Offer, type Signed, statedTerms } from "../../domain/source/Offer.ts"
 import type { Restart } from "../../domain/source/SourceChain.ts"
+import { firstRulesOf } from "../../domain/source/Terms.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ledgerTermsOf } from "../deploy/SourceTerms.ts"
@@ -114,7 +115,7 @@ const make = Effect.fnUntraced(function*(
   const alarms = yield* Alarms
   const withHttp = Effect.provideService(HttpClient.HttpClient, yield* HttpClient.HttpClient)
   const { closeOnPause = false, kind, signalDelay, start } = join.source!
-  const pace = { ...join.rollup, ...join.settling }
+  const pace = { ...firstRulesOf(join), ...join.settling }
   const genesis = genesisBatch(start, join.rollup.price.floor)
   const peers = (): ReadonlyArray<string> => {
     const { validators = [] } = running?.join ?? join
@@ -125,7 +126,7 @@ const make = Effect.fnUntraced(function*(
   const store = yield* Effect.provideService(BatchStore.open(genesis, deployed), SqlClient.SqlClient, batches)
   const isMirror = signing === undefined
   const known = { stored: store.changes, mayLag: isMirror }
-  const terms = yield* KnownTerms.follow(join.rollup, readTerms ?? Effect.succeed([]), known)
+  const terms = yield* KnownTerms.follow(firstRulesOf(join), readTerms ?? Effect.succeed([]), known)
   // A mirror consents to nothing, and its operator may be a prover who never hears of a change.
   const learnTerms = Effect.map(withHttp(Effect.suspend(() => askTerms(peers()))), (answers) => terms.learn(agreedTerms(answers)))
   const protect = ({ confirmation, key: { publicKey }, record: sql }: Signing) => {
@@ -191,7 +192,7 @@ const make = Effect.fnUntraced(function*(
   const offer = Effect.gen(function*() {
     const trouble = Option.getOrUndefined(yield* Stream.runHead(alarms.changes))?.findLast(stopsSigning)?.message
     // Read first, so that old checkpoints never come with new terms.
-    const stated = store.changes.length > 0 && { terms: store.changes }
+    const stated = statedTerms(store.changes)
     const own = yield* signer?.offer() ?? withoutKey
     // Read last, so that the checkpoints of a restart never come without it.
     const { restarted } = store.standing

@@ -12,13 +12,29 @@ describe("OC-3: the outlook of an operator", () => {
   it("names the lowest price that pays for a proof", () => {
     const outlook = outlookOf({ ...options, headers: [header(5_000n), header(15_000n)] })
     assert.deepStrictEqual([outlook.proofsPerHour, outlook.costPerProof, outlook.reservationPrice], [1_200, 10_000_000n, 1_000n])
-    assert.strictEqual(outlook.breakEvenPrice, 4_000n, "the machine proves for a quarter of the time")
-    // 75 % of the pot, for each of the 300 blocks of an hour.
-    assert.deepStrictEqual([outlook.earnedPerProof, outlook.earnedPerHour], [7_500_000n, 2_250_000_000n])
+    // A proof earns 75 % of the pot, and the update another 10 %, for each of the 300 blocks of an hour.
+    assert.deepStrictEqual([outlook.earnedPerProof, outlook.earnedPerHour], [7_500_000n, 2_550_000_000n])
     const block = (fees: bigint) => ({ number: BlockNumber.make(8), proverGas: ProverGas.make(10_000n), proverFees: Wei.make(fees) })
     const policy = { ...pay, reservationPrice: ProverPrice.make(outlook.reservationPrice) }
     assert.isUndefined(passesOver(block(13_333_334n), undefined, policy), "it pays for the proof")
     assert.isDefined(passesOver(block(13_333_332n), undefined, policy))
+  })
+
+  const dear = { blocks: 10, gasCost: 50_000_000n, refund: 0n, cover: { gas: 0, baseFee: 0n } }
+
+  it.each([
+    ["alone", {}, 4_706n],
+    ["with paid merges", { pay: { ...pay, mergeWork: true } }, 4_706n],
+    ["beside two others, with second proofs", { otherProvers: 2 }, 13_091n],
+    ["with led runs", { otherProvers: 2, hasLedRuns: true }, 12_632n],
+    ["if it proves only half of the blocks", { proofTime: 24_000 }, 9_412n],
+    ["with gas that no fund refunds", { update: dear }, 5_295n],
+    ["with a service", { proofTime: 0, costPerHour: 0n, costPerProof: 8_500_000n, otherWork: { merge: 0, submission: 1 } }, 2_000n],
+    ["if the least pot pays", { pay: { ...pay, minPot: 50_000_000n } }, 0n]
+  ])("breaks even where a day has no profit: %s", (_, changes, expected) => {
+    const at = (proverPrice) => outlookOf({ ...options, ...changes, headers: [{ ...header(10_000n), proverPrice }] })
+    assert.strictEqual(at(1_000n).breakEvenPrice, expected)
+    assert.isTrue(at(expected).day.profit >= 0n && (expected === 0n || at(expected - 1n).day.profit < 0n))
   })
 
   it("takes the pace of batches from their headers, if time has passed between them", () => {

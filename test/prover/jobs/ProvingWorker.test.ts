@@ -5,7 +5,7 @@ import { BlockNumber, ProverGas } from "../../../src/domain/Amount.ts"
 import type { Address } from "../../../src/domain/Hash.ts"
 import { Proof } from "../../../src/domain/Proof.ts"
 import { type JobId, Jobs, type JobSpec, type JobState, OutputCheck } from "../../../src/prover/jobs/Jobs.ts"
-import { BigFrom, blockJob, blockJobId, mergeJob, proofBytes, proofSystemOf } from "../../../src/prover/jobs/ProofJobs.ts"
+import { BigFrom, blockJob, blockJobId, mergeJob, proofBytes, proofSystemOf, proverGasOf } from "../../../src/prover/jobs/ProofJobs.ts"
 import { ProvingHost, ProvingWorker } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import { RoleFibers } from "../../../src/platform/process/RoleFibers.ts"
@@ -87,6 +87,14 @@ describe("ND-4: a job's time limit", () => {
       yield* startWorkerWith(() => Effect.never, {}, { timeLimit })
       yield* pass("11 minutes")
       assert.deepStrictEqual((yield* minutesOf(id)).slice(0, 2), ["failed after 5", "failed after 5"])
+    }).pipe(Effect.provide(modelPorts)))
+
+  virtual("grows with the prover gas of a block that exceeds a full one", () =>
+    Effect.gen(function*() {
+      const [spec] = yield* submit(1)
+      yield* startWorkerWith(() => Effect.never, { timeLimit }, { blockGas: (yield* proverGasOf(spec)) / 4n })
+      yield* pass("61 minutes")
+      assert.deepStrictEqual((yield* minutesOf(spec.id)).slice(0, 2), ["failed after 20", "failed after 40"])
     }).pipe(Effect.provide(modelPorts)))
 
   const patient = {

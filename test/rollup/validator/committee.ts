@@ -43,6 +43,11 @@ const sourceOf = (node) => ({
       if (height < node.oldest || node.blocks?.[height] === null) return pruned(`it lacks block ${height}`)
       return Effect.succeed({ ...blockAt(height, node.fork), ...node.blocks?.[height] })
     }),
+  usage: ({ height }) =>
+    Effect.suspend(() => {
+      node.counted.push(height)
+      return height < node.countsFrom ? pruned("no state") : Effect.succeed(node.usage ?? { KZG: height % 2 === 0 ? 3n : 0n })
+    }),
   witness: (blocks) => {
     const text = `${node.client} ${blocks.map(({ height }) => height)}`
     node.witnessed.push(text)
@@ -127,7 +132,7 @@ class Member {
 }
 
 class Committee {
-  chain = { final: 0, client: "sound", witnessed: [] }
+  chain = { final: 0, client: "sound", witnessed: [], counted: [] }
   /** L1's live checkpoints, and the last settled one. */
   live = [root]
   tip = root
@@ -136,7 +141,7 @@ class Committee {
   /** The highest block that L1 may finalize. */
   finalizesUpTo = Infinity
 
-  constructor(l1, size, maxBlocks, closeOnPause) {
+  constructor(l1, size, maxBlocks, source) {
     this.l1 = l1
     this.members = validatorKeys("tests", size).map((key) => new Member(this, key))
     this.join = {
@@ -144,7 +149,7 @@ class Committee {
       genesis: root.id,
       rollup: { ...rules, parameters },
       settling: { maxBlocks },
-      source: { kind: "command", start: blockAt(0), signalDelay: Duration.zero, closeOnPause },
+      source: { kind: "command", start: blockAt(0), signalDelay: Duration.zero, ...source },
       validators: this.members.map(({ key: { publicKey }, url }) => ({ publicKey, url }))
     }
     this.signal = {
@@ -249,11 +254,11 @@ class Committee {
 }
 
 /** `body` gets the committee, and then its running members. */
-export const test = (name, body, { closeOnPause = false, maxBlocks = rules.maxBlocks, size = 1 } = {}) =>
+export const test = (name, body, { closeOnPause = false, maxBlocks = rules.maxBlocks, schedule = undefined, size = 1 } = {}) =>
   it(name, async () => {
     const l1 = ModelChain.layer({ parameters, genesis: root, validators: modelValidators("tests", size) })
     const program = Effect.gen(function*() {
-      const committee = new Committee(yield* ModelChain.ModelChain, size, maxBlocks, closeOnPause)
+      const committee = new Committee(yield* ModelChain.ModelChain, size, maxBlocks, { closeOnPause, schedule })
       for (const member of committee.members) yield* member.start()
       yield* body(committee, ...committee.members)
     }).pipe(Effect.scoped, Effect.timeout("1 hour"), Effect.provideService(CertificateCheck, verifyOnce), Effect.provide([l1, Logger.layer([])]))

@@ -10,6 +10,7 @@ import { epochOf, multiplierIn } from "../../../domain/fees/FeeSignal.ts"
 import { excessKept, nextExcess, proverFee, snapshotPrice } from "../../../domain/fees/ProverPrice.ts"
 import { postingGas } from "../../../domain/fees/ReceiptGas.ts"
 import type { BlockHash } from "../../../domain/Hash.ts"
+import { DelayedSignal } from "../../DelayedSignal.ts"
 import { baselinePrice } from "../Baselines.ts"
 import type { Books } from "../Books.ts"
 import { type Market, neededPrice } from "../Market.ts"
@@ -40,6 +41,7 @@ export class Ledger {
   readonly #books: Books
   /** The blocks beyond the tip. */
   readonly #blocks = new Map<number, Block>()
+  readonly #delayed: DelayedSignal | undefined
   #totals = noTotals
   #excess = 0n
   #multiplier = signalOne
@@ -53,6 +55,7 @@ export class Ledger {
     this.#market = market
     this.#chain = chain
     this.#books = books
+    this.#delayed = market.signalDelay === undefined ? undefined : new DelayedSignal(market.rollup.parameters, market.signalDelay)
   }
 
   block(number: number): Block {
@@ -97,9 +100,9 @@ export class Ledger {
     const number = BlockNumber.make(++this.head)
     const second = madeAt(number)
     const timestamp = BigInt(Math.floor(second))
-    if ((number - 1) % checkpointInterval === 0) {
-      this.#multiplier = multiplierIn(parameters, this.#chain.state.signal, epochOf(parameters, timestamp))
-    }
+    const { signal } = this.#chain.state
+    if (this.#delayed !== undefined) this.#multiplier = this.#delayed.multiplierAt(timestamp, signal)
+    else if ((number - 1) % checkpointInterval === 0) this.#multiplier = multiplierIn(parameters, signal, epochOf(parameters, timestamp))
     const proverPrice = this.#baselinePrice ?? snapshotPrice(price, this.#excess, this.#multiplier)
     const proverGas = demand(number, proverPrice)
     this.#baselinePrice = this.#baselineAfter(second, proverPrice, proverGas)

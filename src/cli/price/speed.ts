@@ -1,0 +1,109 @@
+/**
+ * How fast an operator's proofs are: as it states, or as `lignum price` measures.
+ */
+import { Context, Duration, Effect, Schema } from "effect"
+import { Flag } from "effect/cli"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import type { Header } from "../../domain/Block.ts"
+import { countOf } from "../../domain/CountText.ts"
+import { PositiveDuration } from "../../domain/FiniteDuration.ts"
+import { zeroAddress } from "../../domain/Hash.ts"
+import type { OutlookOptions } from "../../domain/planning/Outlook.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { readSystem } from "../../proofs/KeyFolder.ts"
+import { ProofSystem } from "../../proofs/ProofSystem.ts"
+import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
+import { inRollupsOrder, provingSystems } from "../../prover/node/ProofPorts.ts"
+import { readSpeed } from "../../rollup/config/Workload.ts"
+import { keyProgress } from "../keys/progress.ts"
+import { typedFlag } from "../typedFlag.ts"
+
+const optional = <S extends Schema.Codec<unknown, unknown>>(name: string, schema: S, description: string): Flag.Flag<S["Type"] | undefined> =>
+  typedFlag(name, schema).pipe(Flag.withDescription(description), Flag.withDefault(undefined))
+
+export const speedFlags = {
+  proofTime: optional("proof-time", PositiveDuration, `Do not measure: a worker proves a usual block in this time, like "16 s"`),
+  gasPerSecond: optional(
+    "gas-per-second",
+    Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
+    "Do not measure: a worker proves this much prover gas in a second"
+  ),
+  runs: Flag.Int("runs").pipe(
+    Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 }))),
+    Flag.withDescription("Proofs to measure on each worker (default 3)"),
+    Flag.withDefault(3)
+  )
+}
+
+export interface SpeedOptions {
+  readonly proofTime: Duration.Duration | undefined
+  readonly gasPerSecond: number | undefined
+  readonly runs: number
+  /** Whether proofs are bought, so that an unknown speed is no limit. */
+  readonly isService: boolean
+  readonly isQuiet: boolean
+}
+
+export interface Speed extends Required<Pick<OutlookOptions, "otherWork" | "proofTime">> {
+  readonly mergeWork: boolean
+}
+
+/** A proof takes the same time in any name. */
+const anyProver = zeroAddress
+
+/** Proves the newest blocks as the node would, several at once if it does. */
+const measure = Effect.fnUntraced(function*(
+  { proving }: NodeConfig,
+  deployment: Deployment,
+  headers: ReadonlyArray<Header>,
+  { isQuiet, runs }: SpeedOptions
+) {
+  const system = Context.get(yield* inRollupsOrder(yield* provingSystems(proving), deployment), ProofSystem)
+  const ledger = yield* LedgerSource
+  const workers = Math.max(proving.workers, 1)
+  const progress = keyProgress(isQuiet)
+  const witnesses = yield* Effect.forEach(headers.slice(-workers), ({ number }) => ledger.witness(number))
+  const prove = (index: number) => system.proveBlock(witnesses[index % witnesses.length]!, anyProver, () => Effect.void)
+  progress({ step: 1, steps: 2, stage: "warming up" })
+  yield* prove(0)
+  progress({ step: 2, steps: 2, stage: `measuring ${countOf(runs * workers, "proof")}, ${workers} at a time` })
+  const [time] = yield* Effect.timed(Effect.forEach(Array.from({ length: runs * workers }, (_, index) => index), prove, { concurrency: workers }))
+  if (!isQuiet && process.stderr.isTTY) process.stderr.write("\n")
+  return { mergeWork: system.mergeWork, proofTime: Duration.toMillis(time) / (runs * workers) }
+})
+
+/** The time of one worker for a usual block. Undefined if it must be measured. */
+const statedTime = ({ gasPerSecond, isService, proofTime }: SpeedOptions, gas: number): number | undefined => {
+  if (proofTime !== undefined) return Duration.toMillis(proofTime)
+  if (gasPerSecond !== undefined) return 1_000 * gas / gasPerSecond
+  return isService ? 0 : undefined
+}
+
+/** A stated speed needs no proving keys. Without them, the rollup's first proof system tells whether proofs merge. */
+export const findSpeed = Effect.fnUntraced(function*(
+  node: NodeConfig,
+  deployment: Deployment,
+  headers: ReadonlyArray<Header>,
+  options: SpeedOptions
+) {
+  if (options.proofTime !== undefined && options.gasPerSecond !== undefined) {
+    return yield* new ConfigurationUnusable({ path: "--proof-time", reason: "--gas-per-second states the speed, too. Leave one out" })
+  }
+  const [folder = ""] = keyFolders(node.proving)
+  const gas = headers.reduce((sum, { proverGasUsed }) => sum + Number(proverGasUsed), 0) / headers.length || Number(node.rollup.blockGas)
+  const time = statedTime(options, gas)
+  const merges = Effect.match(readSystem(folder), {
+    onSuccess: (system) => system.merges,
+    onFailure: () => deployment.proofSystems["groth16"]?.id !== 1
+  })
+  const { mergeWork, proofTime } = time === undefined
+    ? yield* measure(node, deployment, headers, options)
+    : { mergeWork: yield* merges, proofTime: time / Math.max(node.proving.workers, 1) }
+
+  // The manifest's times are those of another machine, so only their ratios count. Without them, all proofs are alike.
+  const { encodeTime, fixedTime, gasPerSecond, mergeTime } = yield* readSpeed(folder)
+  const ofBlock = gasPerSecond === undefined ? fixedTime : 1_000 * gas / gasPerSecond
+  const inBlocks = (other: number | undefined): number => other !== undefined && ofBlock ? other / ofBlock : Number(mergeWork)
+  return { mergeWork, proofTime, otherWork: { merge: mergeWork ? inBlocks(mergeTime) : 0, submission: inBlocks(encodeTime) } } satisfies Speed
+})

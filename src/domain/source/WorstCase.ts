@@ -1,0 +1,53 @@
+/**
+ * How long the costliest blocks take one worker, and whether a node's time limits bear them. Times are in milliseconds.
+ *
+ * A batch has at least one block, so only the L2's gas limit bounds the work of a block. A schedule makes most costly
+ * work count as prover gas, which ends a batch early, and lengthens its time limit. But it never covers all work.
+ *
+ * Example: a worker proves 1.4 million usual gas in a second, and the costliest gas takes 50 times as long. A block of
+ * 45 million gas then takes nearly half an hour. Without a schedule, a batch of 1,000 million such gas takes 10 hours.
+ */
+import { Schema } from "effect"
+import { attemptsFor, limitFactor } from "../ProofTimes.ts"
+import { type ProofSpeed, provingTime } from "./Sizing.ts"
+
+const Multiple = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(1))
+
+/** The most work that a unit can hold, as a multiple of the work in a unit of usual gas. */
+export const Costliest = Schema.Struct({ gas: Multiple, proverGas: Multiple })
+export type Costliest = typeof Costliest.Type
+
+/** For a key folder that does not say. `examples/sp1` has measured this. */
+export const assumedCostliestGas = 50
+
+export interface WorstProof {
+  readonly time: number
+  /** The first attempt whose time limit suffices. Infinite if none does, and undefined if the limit is unknown. */
+  readonly attempt: number | undefined
+}
+
+export interface WorstCase {
+  readonly block: WorstProof
+  readonly batch: WorstProof
+}
+
+export interface WorstTerms {
+  /** The L2's limit of a block's execution gas. */
+  readonly gasLimit: number
+  readonly blockGas: number
+  readonly hasSchedule: boolean
+}
+
+export const worstCase = (speed: ProofSpeed, { blockGas, gasLimit, hasSchedule }: WorstTerms): WorstCase => {
+  const { costliest, timeLimit } = speed
+  const ofGas = costliest?.gas ?? assumedCostliestGas
+  const ofProverGas = hasSchedule && costliest !== undefined ? Math.min(costliest.proverGas, ofGas) : ofGas
+  /** Of all batches with that work, the one with the least prover gas has the shortest limit. */
+  const proofOf = (work: number): WorstProof => {
+    const time = provingTime(speed, work)
+    const limit = timeLimit && timeLimit * limitFactor(work / ofProverGas, blockGas)
+    return { time, attempt: limit && attemptsFor(time, limit) }
+  }
+  const block = gasLimit * ofGas
+  return { block: proofOf(block), batch: proofOf(Math.max(block, blockGas * ofProverGas)) }
+}

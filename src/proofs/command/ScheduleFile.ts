@@ -1,0 +1,45 @@
+/**
+ * `schedule.json` in a key folder. It says that the folder's program accepts a surcharge (FM-1), and proposes the rates.
+ *
+ * A program without that file demands that prover gas equals execution gas, so it could prove no batch with a
+ * surcharge. The file therefore names its keys, and a copy in another folder is refused.
+ */
+import { Effect, FileSystem, Schema } from "effect"
+import { join } from "node:path"
+import { Bytes32 } from "../../domain/Hash.ts"
+import { GasSchedule } from "../../domain/source/Surcharge.ts"
+import { Costliest } from "../../domain/source/WorstCase.ts"
+import { ConfigurationUnusable, readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
+import { readCommandManifest } from "./CommandManifest.ts"
+
+export const ScheduleFile = Schema.Struct({
+  verifyingKeys: Bytes32,
+  surcharges: GasSchedule,
+  costliest: Schema.optionalKey(Costliest)
+})
+export type ScheduleFile = typeof ScheduleFile.Type
+
+/** Undefined if the folder has none. */
+export const readScheduleFile = Effect.fnUntraced(function*(
+  folder: string
+): Effect.fn.Return<ScheduleFile | undefined, ConfigurationUnusable, FileSystem.FileSystem> {
+  const path = join(folder, "schedule.json")
+  const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path, reason })
+  if (!(yield* Effect.orElseSucceed((yield* FileSystem.FileSystem).exists(path), () => false))) return undefined
+  const file = yield* readConfigurationFile(ScheduleFile, path)
+  const { verifyingKeys } = yield* Effect.mapError(readCommandManifest(folder), ({ message }) => unusable(message))
+  if (file.verifyingKeys === verifyingKeys) return file
+  return yield* unusable(
+    "it is for other keys than manifest.json, whose program may refuse every surcharge. " +
+      "Delete it, or make a new key folder with a schedule"
+  )
+})
+
+/** Says which key folder could not prove a batch with a surcharge. Undefined if all can. */
+export const findUnscheduled = Effect.fnUntraced(function*(
+  folders: ReadonlyArray<string>
+): Effect.fn.Return<string | undefined, ConfigurationUnusable, FileSystem.FileSystem> {
+  const files = yield* Effect.forEach(folders, readScheduleFile)
+  const folder = folders[files.indexOf(undefined)]
+  return folder && `the key folder ${folder} has no schedule.json, so its program could prove no batch with a surcharge`
+})

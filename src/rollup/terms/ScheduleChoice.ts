@@ -1,0 +1,30 @@
+/**
+ * Finds the schedule that a deployed rollup can adopt (FM-1).
+ *
+ * A surcharge that the program on L1 refuses would stop settlement until a revert. So the schedule comes only from a
+ * key folder that L1 verifies with, and each other key folder of the rollup must accept one, too.
+ */
+import { Effect, type FileSystem } from "effect"
+import { dirname, resolve } from "node:path"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import type { GasSchedule } from "../../domain/source/Surcharge.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { findUnscheduled, readScheduleFile } from "../../proofs/command/ScheduleFile.ts"
+import { readRollupFile } from "../config/readRollupFile.ts"
+
+const upgrade = "as docs/rollup/costly-blocks.md describes"
+
+/** @param config the path of `rollup.json` */
+export const scheduleOfKeys = Effect.fnUntraced(function*(
+  config: string,
+  join: JoinFile
+): Effect.fn.Return<GasSchedule, ConfigurationUnusable, FileSystem.FileSystem> {
+  const unusable = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--schedule", reason })
+  const folders = (yield* readRollupFile(config)).proofSystems.map(({ keys }) => resolve(dirname(config), keys))
+  const problem = yield* findUnscheduled(folders)
+  if (problem !== undefined) return yield* unusable(`${problem}. First upgrade to a key folder with a schedule, ${upgrade}`)
+  const files = yield* Effect.forEach(folders, readScheduleFile)
+  const accepts = (keys: string): boolean => files.some((file) => file?.verifyingKeys === keys)
+  if (Object.values(join.proofSystems).every(({ verifyingKeys }) => accepts(verifyingKeys))) return files[0]!.surcharges
+  return yield* unusable(`join.json names other keys than ${config}. First complete the upgrade to those, ${upgrade}`)
+})
