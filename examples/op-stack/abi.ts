@@ -28,3 +28,10 @@ export const proposerAbi = parseAbi([
 export const gameAbi = parseAbi(["function proposer() view returns (address)"])
 export const portalAbi = parseAbi(["function disputeGameFactory() view returns (address)"])
 export const factoryAbi = parseAbi(["function gameImpls(uint32 gameType) view returns (address)"])
+
+export const systemConfigAbi = parseAbi([
+  "function owner() view returns (address)",
+  "function operatorFeeScalar() view returns (uint32)",
+  "function operatorFeeConstant() view returns (uint64)",
+  "function setOperatorFeeScalars(uint32 scalar, uint64 flat)"
+])

@@ -26,6 +26,8 @@ const Block = Schema.Struct({
   timestamp: Schema.String
 })
 
+const Limited = Schema.Struct({ gasLimit: Schema.String })
+
 /** The blocks from `first` to `safeHead` became safe with `l1Block`. */
 type Span = SafeHead & { readonly first: number }
 
@@ -35,6 +37,7 @@ export class OpChain {
   readonly #execution: Call
   readonly #opNode: Call
   #lastSpan: Span | undefined
+  #gasLimit: number | null = null
 
   constructor(execution: Call, opNode: Call) {
     this.#execution = execution
@@ -47,13 +50,20 @@ export class OpChain {
     return { height: finalized_l2.number, head: unsafe_l2.number }
   }
 
+  /** Only forecasts use it, so it is read once, and may be unknown. */
+  async gasLimit(height: number): Promise<number | null> {
+    return this.#gasLimit ??= await this.#execution(Limited, "eth_getBlockByNumber", quantity(height), false)
+      .then(({ gasLimit }) => Number(gasLimit), () => null)
+  }
+
   async block(height: number): Promise<Schema.JsonObject & { readonly inbox: string }> {
     const inbox = await this.#l1HeadOf(height)
-    const { gasUsed, timestamp, ...hashes } = await this.#executed(height)
+    const { gasUsed, timestamp, ...hashes } = await this.executed(height)
     return { height, ...hashes, inbox, gas: String(BigInt(gasUsed)), timestamp: String(BigInt(timestamp)) }
   }
 
-  async #executed(height: number): Promise<typeof Block.Type> {
+  /** The execution node's own block. */
+  async executed(height: number): Promise<typeof Block.Type> {
     const block = await this.#execution(Schema.NullOr(Block), "eth_getBlockByNumber", quantity(height), false)
     if (block === null) throw new Error(`the execution node lacks block ${height}`)
     return block
@@ -64,7 +74,7 @@ export class OpChain {
     const span = last && last.first <= height && height <= last.safeHead.number ? last : await this.#findSpan(height)
     this.#lastSpan = undefined
     const { hash, number } = span.safeHead
-    if ((await this.#executed(number)).hash !== hash) {
+    if ((await this.executed(number)).hash !== hash) {
       throw new Error(`the two nodes differ at block ${number}. Name the execution node that this op-node drives`)
     }
     this.#lastSpan = span

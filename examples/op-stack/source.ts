@@ -10,11 +10,13 @@ import { parseLargeJson } from "../../src/rollup/sources/LargeJson.ts"
 import { Bytes, frames } from "./encoding.ts"
 import { L1 } from "./l1.ts"
 import { type Call, OpChain, Pruned } from "./opChain.ts"
+import { usageOf } from "./usage.ts"
 import { Witnesses } from "./witness.ts"
 
 const Request = Schema.fromJsonString(Schema.Union([
   Schema.Struct({ request: Schema.Literal("final") }),
   Schema.Struct({ request: Schema.Literal("block"), height: Schema.Int }),
+  Schema.Struct({ request: Schema.Literal("usage"), height: Schema.Int, counters: Schema.Array(Schema.String) }),
   Schema.Struct({ request: Schema.Literal("witness"), from: Schema.Int, to: Schema.Int, output: Schema.String }),
   Schema.Struct({ request: Schema.Literal("part"), hash: Bytes })
 ]))
@@ -42,10 +44,12 @@ const answer = async (chain: OpChain, witnesses: Witnesses | undefined, line: st
       const { head, height } = await chain.heights()
       // `lignum deploy` starts the rollup there, and op-evm reads the chain's settings from a block's first transaction.
       if (witnesses && height === 0) throw new Error("only the genesis is final, and op-evm must start after it. Wait for block 1")
-      return { height, head, parts: witnesses !== undefined }
+      return { height, head, parts: witnesses !== undefined, usage: true, gasLimit: await chain.gasLimit(height) }
     }
     case "block":
       return chain.block(asked.height)
+    case "usage":
+      return { usage: await usageOf(execution, witnesses, { ...asked, ...await chain.executed(asked.height) }) }
     case "witness": {
       if (witnesses === undefined) return { file: false }
       const { inbox } = await chain.block(asked.to)

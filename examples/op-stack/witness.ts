@@ -3,7 +3,7 @@
  */
 import { Schema } from "effect"
 import { hash as digest } from "node:crypto"
-import { concat, fromRlp, type Hex, keccak256, slice, toHex, toRlp } from "viem"
+import { concat, fromRlp, type Hex, keccak256, size, slice, toHex, toRlp } from "viem"
 import { bufferOf, Bytes, encodeHeader, type Frame, JsonHeader } from "./encoding.ts"
 import type { L1 } from "./l1.ts"
 import type { Call } from "./opChain.ts"
@@ -56,6 +56,13 @@ export class Witnesses {
     const toInbox = await this.#l1.headersAfter(origin, inbox)
     const sorted = [...parts.values()].toSorted(Buffer.compare)
     return [parent.header, parent.transactions, parentOrigin.rlp, blocks, toInbox, ...sorted]
+  }
+
+  /** The bytes of L1's header and receipts that the program hashes for a block. */
+  async l1BytesOf(height: number): Promise<number> {
+    const { origin } = await this.#block(height)
+    if (height > 1 && (await this.#block(height - 1)).origin === origin) return 0
+    return (await this.#l1.block(origin)).reduce((sum, part) => sum + size(part), 0)
   }
 
   /** The trie node, code or header with this hash. op-geth's witnesses leave some out. */

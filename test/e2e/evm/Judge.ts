@@ -1,5 +1,5 @@
 /** SP1's program `evm`, compiled natively, behind the code by which nodes and validators complete a witness. */
-import { Effect, Stream } from "effect"
+import { Array, Effect, Stream } from "effect"
 import { readFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -18,15 +18,21 @@ export const startJudge = Effect.gen(function*() {
   /** `rules` has `genesis`, and perhaps `allowWithdrawals`. */
   const ask = (rules, batch?) => Effect.promise(() => program.ask({ ...rules, genesis: JSON.stringify(rules.genesis), batch }))
 
-  /** Returns `hash` or `invalid`, and the number of parts that the source's witness lacked. */
-  const prove = Effect.fnUntraced(function*(rules, source, height) {
-    const { hash: parentHash, stateRoot: parentRoot } = yield* source.block(height - 1)
-    const witness = Buffer.concat(yield* Stream.runCollect(source.witness([yield* source.block(height)]))).toString()
-    const attempt = () => ask(rules, { parentHash, parentRoot, witness, parts: readParts() })
-    const answer = yield* askWithParts({ header: { number: height }, data: { source: "evm" } }, file, attempt, () => Effect.void).pipe(
-      Effect.provideService(WitnessParts, partsFrom({ witnessParts: partFinder(source.part) }))
+  const proveBlocks = Effect.fnUntraced(function*(rules, source, from, to, leaf) {
+    const { hash: parentHash, stateRoot: parentRoot } = yield* source.block(from - 1)
+    const blocks = yield* Effect.forEach(Array.range(from, to), source.block)
+    const witness = Buffer.concat(yield* Stream.runCollect(source.witness(blocks))).toString()
+    const attempt = () => ask(rules, { parentHash, parentRoot, witness, parts: readParts(), leaf })
+    const answer = yield* askWithParts({ header: { number: from }, data: { source: "evm" } }, file, attempt, () => Effect.void).pipe(
+      Effect.provideService(WitnessParts, partsFrom({ witnessParts: (_, hashes) => partFinder(source.part)({ address: "" }, hashes) }))
     )
     return { ...answer, parts: readParts().length }
   })
-  return { ask, prove }
+  return {
+    ask,
+    /** Returns `hash` or `invalid`, and the number of parts that the source's witness lacked. */
+    prove: (rules, source, height) => proveBlocks(rules, source, height, height),
+    /** Returns `accepted` or `invalid` for a validator's batch, in a rollup that allows a surcharge. */
+    proveLeaf: (rules, source, parent, { header, height }) => proveBlocks(rules, source, parent.height + 1, height, { parent: parent.header, header })
+  }
 })

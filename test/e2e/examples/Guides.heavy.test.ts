@@ -24,13 +24,18 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   const { url } = deployment.l1
   const guide = ["docs/prover/join.md", "docs/prover/maintenance.md"].map(textOf).join("\n")
     .replaceAll("https://l1.example", url)
-  const { commands: [init, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
+  const { commands: [init, price, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
 
   const address = toAddress(/account is (0x\w{40})/.exec((yield* run(`${init} --proving-keys "${keys}"`)).stdout)[1])
   const anvil = createTestClient({ mode: "anvil", transport: http(url) })
   yield* Effect.promise(() => anvil.setBalance({ address, value: parseEther("1000") }))
   const funds = readFunds({ deployment, url }, address)
+  yield* prints(price, /A day beside 1 other prover[^]*expect a (profit|loss) of .* a day\.\n$/)
+  // Neither a stated speed nor a service needs the keys.
+  for (const flags of [`--cost-per-hour 6 --ether-price 3000 --proof-time "2 s"`, `--cost-per-proof "1 ETH" --other-provers 0`]) {
+    yield* prints(`lignum price ${flags} --proving-keys absent`, flags.includes("hour") ? /1800 an hour/ : /only prover[^]*does not pay/)
+  }
   yield* prints(register, /is registered with a bond/)
 
   yield* Effect.gen(function*() {

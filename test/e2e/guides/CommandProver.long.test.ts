@@ -81,13 +81,14 @@ const followGuide = Effect.gen(function*() {
   yield* enter(folder)
   const guide = textOf("docs/prover/join.md").replaceAll("https://l1.example", url)
   const scripts = blocksIn(guide).filter(({ language }) => language === "sh")
-  const [[check, init], register, [node], watch, ...rest] = scripts.map(({ text }) => commandsOf(text))
+  const [[check, init], price, register, [node], watch, ...rest] = scripts.map(({ text }) => commandsOf(text))
 
   yield* run(check)
   assert.include((yield* attempt(init)).stderr, "starts the program `python3 ../prove.py`")
   assert.sameMembers(readdirSync(folder), sent)
   const [trusting] = /--keys \w+/.exec(guide)
   yield* fund(url, /account is (0x\w{40})/.exec(yield* run(`${init} ${trusting}`))[1])
+  assert.match(yield* run(...price), /expect a (profit|loss)/)
   assert.include(yield* run(...register), "is registered with a bond")
 
   const { said, start } = yield* guideShell("", folder)

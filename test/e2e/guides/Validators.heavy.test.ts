@@ -1,5 +1,5 @@
 // @module-tag realtime
-/** The guide for an existing chain. A second anvil is the chain, so there are no witnesses. Proofs are stand-ins. */
+/** The guide for an existing chain. A second anvil is the chain, so there are no witnesses. Proofs are stand-ins that ask for them. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"

@@ -11,7 +11,9 @@ import { converseWith } from "../evm/lines.ts"
 import { temporaryFolder } from "../examples/guideShell.ts"
 import { example } from "./tools.ts"
 
-export const sourceAt = (urls) => openSource({ kind: "command", inbox: true }, `"${process.execPath}" "${example}/source.ts" ${urls.join(" ")}`)
+export const commandAt = (urls) => `"${process.execPath}" "${example}/source.ts" ${urls.join(" ")}`
+
+export const sourceAt = (urls) => openSource({ kind: "command", inbox: true }, commandAt(urls))
 
 export const witnessOf = Effect.fnUntraced(function*(source, from, to) {
   const ends = yield* Effect.forEach([from, to], source.block)
@@ -25,15 +27,15 @@ export const startJudge = Effect.gen(function*() {
   const readParts = () => readFileSync(file, "utf8").split("\n").slice(0, -1)
 
   /** Without `parts`, no dry run comes before the program. */
-  const ask = (files, parent = undefined, witness = undefined, parts = undefined) => {
-    const batch = parent && { parentHash: parent.hash, parentRoot: parent.stateRoot, witness: `0x${witness.toString("hex")}`, parts }
+  const ask = (files, parent = undefined, witness = undefined, parts = undefined, leaf = undefined) => {
+    const batch = parent && { parentHash: parent.hash, parentRoot: parent.stateRoot, witness: `0x${witness.toString("hex")}`, parts, leaf }
     return Effect.promise(() => program.ask({ ...files, batch }))
   }
 
-  /** Returns the program's answer, and the parts that the witness has lacked. */
-  const prove = Effect.fnUntraced(function*(files, source, from, witness) {
+  /** Returns the program's answer, and the parts that the witness has lacked. With `leaf`, it checks those headers. */
+  const prove = Effect.fnUntraced(function*(files, source, from, witness, leaf = undefined) {
     const parent = yield* source.block(from - 1)
-    const attempt = () => ask(files, parent, witness, readParts())
+    const attempt = () => ask(files, parent, witness, readParts(), leaf)
     const answer = yield* askWithParts({ header: { number: from }, data: { source: "command" } }, file, attempt, () => Effect.void).pipe(
       Effect.provideService(WitnessParts, partsFrom({ witnessParts: (_, hashes) => find(source, hashes) }))
     )

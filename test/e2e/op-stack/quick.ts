@@ -1,5 +1,5 @@
 /**
- * A deposit and a withdrawal on a running chain. Provers execute every batch in SP1's VM, but the PROOFS ARE STAND-INS.
+ * A deposit, a higher fee and a withdrawal on a running chain. Provers execute every batch in SP1's VM, but the PROOFS ARE STAND-INS.
  * Each run leaves its logs in `build/op-stack`, with a `recorded.json` that can replace the one in this folder.
  */
 import { Array, Effect } from "effect"
@@ -9,6 +9,7 @@ import { concat, parseEther, toHex } from "viem"
 import { getL2TransactionHashes } from "viem/op-stack"
 import { buildSp1, say } from "../sp1/tools.ts"
 import { startChain } from "./chain.ts"
+import { dearProofs, passPriceOn } from "./operatorFee.ts"
 import { built } from "./optimism.ts"
 import { awaitGame, copied, installGame, payment, payOut, startLignum, until, userOf } from "./settling.ts"
 import { connect, headerAt, refusesFalseGames, wait, write } from "./tools.ts"
@@ -46,8 +47,8 @@ export const quickRun = Effect.gen(function*() {
   const opNode = connect(replica.opNode, 6)
   yield* until("the chain has final blocks", async () => (await l2.getBlock({ blockTag: "finalized" })).number > 1n)
 
-  const changes = { rollup, settling: { patience: "3 seconds" } }
-  const { lastUpdate, readBatches, stops } = yield* startLignum(copy, [sequencer, replica], changes)
+  const changes = { ...dearProofs, rollup: { ...rollup, ...dearProofs.rollup }, settling: { patience: "3 seconds" } }
+  const { lastUpdate, post, readBatches, stops } = yield* startLignum(copy, [sequencer, replica], changes)
   const proposer = yield* installGame(copy, chain)
 
   const first = yield* until("there are three batches", readBatches(0), { holds: ({ length }) => length > 3 })
@@ -64,6 +65,8 @@ export const quickRun = Effect.gen(function*() {
   const { blockNumber } = yield* l2.mined(getL2TransactionHashes(deposit)[0])
   assert.equal(yield* wait(l2.getBalance(l2.account)), request.mint)
   say(`a deposit of 3 ETH has arrived in block ${blockNumber}`)
+
+  yield* passPriceOn(copy, chain, user, post)
 
   const receipt = yield* l2.mined(l2.initiateWithdrawal(yield* wait(l1.buildInitiateWithdrawal(payment))))
   assert.ok(receipt.l1Fee > 0n, "L1Block has the fee for L1's data")

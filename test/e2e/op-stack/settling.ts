@@ -29,7 +29,7 @@ export const copied = Effect.map(
     ports: [8545, 9545, 9547],
     changes: {}
   }),
-  ({ commands: [makeKeys, deploy, deployGame, propose], ...copy }) => ({ ...copy, makeKeys, deploy, deployGame, propose })
+  ({ commands: [makeKeys, deploy, deployGame, propose, printFee], ...copy }) => ({ ...copy, makeKeys, deploy, deployGame, propose, printFee })
 )
 
 /** One user on both chains, with viem's own actions. */
@@ -40,7 +40,7 @@ export const userOf = ({ urls }, { l1Chain, l2Chain }) => ({
 
 /**
  * Starts two provers, and a validator for each node. A checkpoint needs all validators, so they must agree on every inbox.
- * `changes` has fields of `rollup.json`, the provers' `settling` and `work`, and perhaps the flags of a real verifier.
+ * `changes` has fields of `rollup.json`, the provers' `settling`, `work` and `flagging`, and perhaps the flags of a real verifier.
  */
 export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, run, start, urls }, nodes, changes) {
   const { genesis, l1, rollup } = nodes[0].files
@@ -54,7 +54,9 @@ export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, r
   for (const [i, url] of ledgers.entries()) yield* run(`lignum validator create --key-file v${i}.key --url ${url} > v${i}.json`)
   write(at("l1.key"), keyOf(l1Account(0)))
   const validators = nodes.map((_, i) => `v${i}.json`)
-  write(at("rollup.json"), { ...readJson(at("rollup.json")), validators, bootstrap, ...changes.rollup })
+  const example = readJson(at("rollup.json"))
+  const source = { ...example.source, schedule: readJson(at("keys/schedule.json")).surcharges, ...changes.source }
+  write(at("rollup.json"), { ...example, source, validators, bootstrap, ...changes.rollup })
   yield* run(deploy)
   say(`lignum is deployed, and starts at block ${readJson(at("join.json")).source.start.height}`)
 
@@ -69,6 +71,7 @@ export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, r
       l1: { url: urls[0], keyFile: `${name}.key` },
       proving: { keys: "keys" },
       work: changes.work,
+      flagging: changes.flagging,
       gossip: { listen: [address], startedWithin: "2 minutes" },
       settling: { profitableOnly: false, dailyBudget: "100 ETH", ...changes.settling }
     })
@@ -85,14 +88,16 @@ export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, r
 
   for (const [i, { execution, opNode }] of nodes.entries()) {
     const own = `--key-file v${i}.key --data v${i} --port ${new URL(ledgers[i]).port}`
-    const source = `--source "node source.ts ${execution} ${opNode} ${urls[0]}"`
-    yield* start(logged(`validator-${i}`, `lignum validator run --join join.json --l1 ${urls[0]} ${own} ${source}`))
+    const node = `--source "node source.ts ${execution} ${opNode} ${urls[0]}"`
+    yield* start(logged(`validator-${i}`, `lignum validator run --join join.json --l1 ${urls[0]} ${own} ${node}`))
   }
-  yield* start(logged("post", "lignum post --config rollup.json"))
+  const post = yield* freeUrl
+  yield* start(logged("post", `lignum post --config rollup.json --port ${new URL(post).port}`))
 
   const stateUpdate = { abi: stateUpdateAbi, address: readJson(at("join.json")).stateUpdate }
   const updates = () => connect(urls[0], 0).getContractEvents({ ...stateUpdate, eventName: "StateUpdated", fromBlock: 0n })
   return {
+    post,
     stops,
     lastUpdate: async () => (await updates()).at(-1),
     readBatches: (from) => Effect.promise(async () => (await fetch(`${ledgers.at(-1)}/batches?from=${from}`)).json())

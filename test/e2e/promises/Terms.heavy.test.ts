@@ -3,35 +3,16 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
-import { spawn } from "node:child_process"
-import { once } from "node:events"
-import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
-import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
+import { cpSync, existsSync, readFileSync } from "node:fs"
 import { postRollup, startValidator } from "../../../src/rollup/index.ts"
 import { lastLine, lignumHere } from "../../cli/lignum.ts"
 import { until } from "../../support/until.ts"
 import { checkoutOf, hasRevision } from "./checkout.ts"
+import { startReleasedNode } from "./released.ts"
 import { restoreRollup } from "./storedRollup.ts"
 
 const revision = "1622caf2"
 const within = "3 minutes"
-
-const startReleasedNode = Effect.fnUntraced(function*({ at, chain, folder, l1 }) {
-  const checkout = yield* checkoutOf(revision)
-  const key = generatePrivateKey()
-  const settling = { patience: "2 seconds", profitableOnly: false, redundancy: false, revertUnproven: false }
-  const config = { join: "join.json", data: "prover", l1: { url: l1, keyFile: "prover.key" }, api: { port: 0 }, settling }
-  writeFileSync(at("prover.key"), key, { mode: 0o600 })
-  writeFileSync(at("node.json"), JSON.stringify(config))
-  cpSync(join(checkout, "examples/cometbft/keys"), at("keys"), { recursive: true })
-  yield* Effect.promise(() => chain.setBalance({ address: privateKeyToAddress(key), value: 10n ** 20n }))
-  const words = [join(checkout, "src/main.ts"), "node", "--config", "node.json", "--proving-keys", "keys", "--log-level", "warn"]
-  yield* Effect.acquireRelease(
-    Effect.sync(() => spawn(process.execPath, words, { cwd: folder, stdio: ["ignore", "ignore", "inherit"] })),
-    (node) => Effect.promise(async () => node.kill() && once(node, "exit"))
-  )
-})
 
 it.live.skipIf(!hasRevision(revision))(`a node of ${revision} settles stored, compressed and changed batches without a restart`, () =>
   Effect.gen(function*() {
@@ -48,7 +29,7 @@ it.live.skipIf(!hasRevision(revision))(`a node of ${revision} settles stored, co
     yield* startValidator({ ...options, listen: { ...listen, port } })
     const post = yield* postRollup(at("rollup.json"), listen)
     const settled = (last) => until(`batch ${last} on L1`, Effect.map(post.view.present, ({ tip }) => tip.number >= last), { within })
-    yield* startReleasedNode(stage)
+    yield* startReleasedNode(stage, yield* checkoutOf(revision))
     yield* settled(6)
 
     const values = ["--floor", "200 gwei", "--block-time", "24s", "--block-gas", "50000"]

@@ -27,7 +27,7 @@ export class Geth {
   }
 
   /** Writes `genesis.json`, and starts geth with it. geth's own one also turns on a later fork, which the program does not know. */
-  async start({ alloc = {}, baseFee = undefined, forks = {}, gasLimit = 11_500_000, program = "geth", scheme = "hash" } = {}) {
+  async start({ alloc = {}, baseFee = undefined, forks = {}, gasLimit = 11_500_000, gcmode = "archive", program = "geth", scheme = "hash" } = {}) {
     const { programs } = this
     const usual = JSON.parse(await programs.run([program, "--dev", "dumpgenesis"]))
     this.genesis = {
@@ -40,7 +40,7 @@ export class Geth {
     programs.write("genesis.json", this.genesis)
     const geth = [program, "--datadir", "chain", "--state.scheme", scheme]
     await programs.run([...geth, "init", "genesis.json"])
-    const flags = `--dev --gcmode archive --ipcdisable --history.logs.disable --cache 64 --http --http.api eth,debug,admin,dev,testing,web3 --http.port ${
+    const flags = `--dev --gcmode ${gcmode} --ipcdisable --history.logs.disable --cache 64 --http --http.api eth,debug,admin,dev,testing,web3 --http.port ${
       new URL(this.url).port
     }`
     programs.start("geth", [...geth, ...flags.split(" ")])

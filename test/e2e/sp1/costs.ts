@@ -1,4 +1,4 @@
-const rounded = (number) => Number(number.toPrecision(3))
+export const rounded = (number) => Number(number.toPrecision(3))
 
 /** SP1's prover gas estimates the work of a proof. Unlike the cycles, it includes SP1's precompiles. */
 export const costBars = (id, { cycles, gas, proverGas }) => [

@@ -5,11 +5,12 @@ import { join } from "node:path"
 import { parseArgs } from "node:util"
 import { holds, machine, toJson, toTable } from "../../../bench/Report.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { measureAllLoads } from "./loads.ts"
 import { mainnetBars } from "./mainnet.ts"
-import { precompileBars } from "./precompileCosts.ts"
 import { quickBars } from "./quick.ts"
 import { realRun } from "./real.ts"
 import { runEffect } from "./Rollup.ts"
+import { scheduleBars } from "./schedules.ts"
 import { sepoliaBars } from "./sepolia.ts"
 import { bin, build, buildSp1, run, say } from "./tools.ts"
 
@@ -45,7 +46,8 @@ const measure = async () => {
   if (proves) return realRun()
   if (quick) return { bars: [...await quickBars(), ...await mainnet()], details: {} }
   const real = [...await mainnet(), ...folder === undefined ? [] : await sepoliaBars(folder)]
-  return { bars: [...real, ...await runEffect(precompileBars)], details: {} }
+  const loads = Object.entries(await runEffect(measureAllLoads))
+  return { bars: [...real, ...loads.flatMap(([file, each]) => scheduleBars(file, each))], details: {} }
 }
 
 const measured = await measure().catch((error) => {

@@ -1,13 +1,17 @@
 /** Executes recorded blocks of mainnet with the program `evm`, in SP1's VM. */
 import assert from "node:assert/strict"
 import { readdirSync, readFileSync, rmSync } from "node:fs"
-import { resolve } from "node:path"
+import { join, resolve } from "node:path"
 import { keccak256, toHex } from "viem"
 import { Programs } from "../../../bench/chain/Programs.ts"
 import { looksLikeBlock, partsOf, readBlock } from "../../../bench/ethereum/RecordedBlocks.ts"
-import { costBars } from "./costs.ts"
+import { callCounter } from "../../../src/rollup/sources/CallCounter.ts"
+import { buildGo } from "../evm/builds.ts"
+import { converseWith } from "../evm/lines.ts"
+import { costBars, rounded } from "./costs.ts"
 import { execute } from "./execute.ts"
 import { childOf, genesis } from "./headers.ts"
+import { proverGasOf, publishedSchedule } from "./schedules.ts"
 import { count, makeKeys, say } from "./tools.ts"
 
 const config = {
@@ -19,6 +23,18 @@ const config = {
   bpo1Time: 1765290071,
   bpo2Time: 1767747671,
   depositContractAddress: "0x00000000219ab540356cbb839cbe05303d7705fa"
+}
+
+/** No node has the block's state, so a validator's script runs on its witness. */
+const surchargeBar = async ({ gasUsed, number }, { ancestors, block, codes, nodes }) => {
+  const counter = converseWith(buildGo("counter", join(import.meta.dirname, "../evm/counter.go")))
+  const [state, contracts, headers] = [nodes, codes, ancestors].map((list) => list.map((each) => toHex(each)))
+  const results = await counter.ask({ script: callCounter, block: toHex(block), state, codes: contracts, headers }).finally(counter.end)
+  const usage = {}
+  for (const [name, gas] of results.flatMap(Object.entries)) usage[name] = (usage[name] ?? 0) + gas
+  say(`  its calls of precompiles have used ${JSON.stringify(usage)}`)
+  const proverGas = proverGasOf(publishedSchedule("evm/schedule.json").surcharges, { gas: Number(gasUsed), usage })
+  return { id: `${number}-surcharge`, value: rounded(100 * (proverGas / Number(gasUsed) - 1)), unit: "%", atMost: 10 }
 }
 
 /** The header has mainnet's own state root, so the program accepts the block only if it reaches that root. */
@@ -33,7 +49,7 @@ const blockBars = async (files, path, programs) => {
     return execute(files.at(program), { parent, header, data: { source: "evm" }, file: files.at("answers.json") })
   }
   say(`executing mainnet's block ${recorded.number}, of ${recorded.gasUsed} gas`)
-  const bars = []
+  const bars = [await surchargeBar(recorded, partsOf(file))]
   for (const program of programs) {
     const run = await executeWith(program)
     assert.ok(run.cycles, run.said)

@@ -140,23 +140,48 @@ export const precompileCalls = Object.entries(callsByAddress).map(([address, cal
 
 const sampleOf = (address, input = callsByAddress[address][0][1]) => ({ target: toHex(address, { size: 20 }), input })
 
-/** A call of each precompile, to measure its costs. */
+/** No byte is 0, and all differ from their neighbours, so that no arithmetic has a short cut. */
+const dense = (length, last) => toHex(Uint8Array.from({ length }, (_, i) => i === length - 1 ? last : 255 - (i * i + i) % 97))
+
+const modexpOf = (base, exponent, modulus, last = 0xc5) =>
+  sampleOf(0x05, concat([words(base, exponent, modulus), dense(base, 0x9b), bytes(exponent, "ff"), dense(modulus, last)]))
+
+/** Lengths of base, exponent and modulus: the least gas for each kind of work, and each step of the price. */
+const modexpShapes = [[8, 32, 8], [8, 81, 8], [32, 4, 32], [32, 32, 32], [32, 64, 32], [40, 32, 40], [256, 1, 256]]
+
+const modexps = modexpShapes.flatMap((shape) => [
+  [`modexp-${shape.join("-")}-odd`, modexpOf(...shape)],
+  [`modexp-${shape.join("-")}-even`, modexpOf(...shape, 0xc6)]
+])
+
+const terms = (point, count) => concat(Array.from({ length: count }, (_, i) => concat([point(BigInt(i + 2)), words(maxUint256 - BigInt(i))])))
+const pairs = (first, second, count) => concat(Array.from({ length: count }, (_, i) => concat([first(BigInt(i + 2)), second(BigInt(i + 3))])))
+
+/** The inputs that may hold the most work for their gas: the shortest and long ones, dense scalars, and full discounts. */
 export const samples = {
   ecrecover: sampleOf(0x01),
-  sha256: sampleOf(0x02, bytes(2_000)),
-  ripemd160: sampleOf(0x03, bytes(2_000)),
-  identity: sampleOf(0x04, bytes(2_000)),
-  modexp: sampleOf(0x05, words(32, 32, 32, 3, maxUint256, bnModulus)),
+  "sha256-empty": sampleOf(0x02, "0x"),
+  "sha256-long": sampleOf(0x02, bytes(2_000)),
+  "ripemd160-long": sampleOf(0x03, bytes(2_000)),
+  "identity-empty": sampleOf(0x04, "0x"),
+  "identity-long": sampleOf(0x04, bytes(2_000)),
+  ...Object.fromEntries(modexps),
+  "modexp-one-bit": sampleOf(0x05, concat([words(256, 1, 256), dense(256, 0x9b), "0x03", dense(256, 0xc5)])),
   "bn254-add": sampleOf(0x06),
   "bn254-mul": sampleOf(0x07),
-  "bn254-pairing": sampleOf(0x08),
-  blake2f: sampleOf(0x09, concat(["0x00001000", bytes(208), "0x01"])),
-  kzg: sampleOf(0x0a),
+  "bn254-pairing-1": sampleOf(0x08, pairs(bnG1, bnG2, 1)),
+  "bn254-pairing-4": sampleOf(0x08, pairs(bnG1, bnG2, 4)),
+  "blake2f-1": sampleOf(0x09, concat(["0x00000001", bytes(208), "0x01"])),
+  "blake2f-4096": sampleOf(0x09, concat(["0x00001000", bytes(208), "0x01"])),
+  kzg: sampleOf(0x0a, evaluation(order - 2n, order - 2n)),
   "bls-g1-add": sampleOf(0x0b),
-  "bls-g1-msm": sampleOf(0x0c, concat([g1(2n), words(message)])),
+  "bls-g1-msm-1": sampleOf(0x0c, terms(g1, 1)),
+  "bls-g1-msm-64": sampleOf(0x0c, terms(g1, 64)),
   "bls-g2-add": sampleOf(0x0d),
-  "bls-g2-msm": sampleOf(0x0e, concat([g2(2n), words(message)])),
-  "bls-pairing": sampleOf(0x0f),
+  "bls-g2-msm-1": sampleOf(0x0e, terms(g2, 1)),
+  "bls-g2-msm-32": sampleOf(0x0e, terms(g2, 32)),
+  "bls-pairing-1": sampleOf(0x0f, pairs(g1, g2, 1)),
+  "bls-pairing-4": sampleOf(0x0f, pairs(g1, g2, 4)),
   "bls-map-g1": sampleOf(0x10, fields(message)),
   "bls-map-g2": sampleOf(0x11, fields(message, 7)),
   p256: sampleOf(0x100)

@@ -7,6 +7,8 @@ mod configuration;
 #[allow(dead_code)]
 #[path = "../../prover/src/genesis.rs"]
 mod genesis;
+#[path = "../../dry-run/examples/judge/leaf.rs"]
+mod leaf;
 #[allow(dead_code)]
 #[path = "../../prover/src/messages.rs"]
 mod messages;
@@ -33,6 +35,7 @@ struct Batch {
     witness: String,
     /// Without it, there is no dry run, as with a prover who cheats.
     parts: Option<Vec<String>>,
+    leaf: Option<leaf::Headers>,
 }
 
 fn judge(Request { genesis, rollup, l1, batch }: Request) -> Result<Value> {
@@ -48,6 +51,10 @@ fn judge(Request { genesis, rollup, l1, batch }: Request) -> Result<Value> {
             return Ok(json!({ "missing": Vec::from_iter(missing.into_iter().map(Hex)) }));
         }
         witness = completed;
+    }
+    if let Some(headers) = &batch.leaf {
+        leaf::check(headers, &rules, &witness, |block, _| op_evm::range(block))?;
+        return Ok(json!({ "accepted": true }));
     }
     let parent = Header {
         state_root: batch.parent_root.0,

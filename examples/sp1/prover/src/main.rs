@@ -10,6 +10,7 @@ mod messages;
 mod op_evm;
 mod provers;
 mod requests;
+mod schedule;
 mod serve;
 mod sp1;
 mod step;

@@ -2,11 +2,12 @@
 
 use crate::key_folder::Settings;
 use crate::messages::{Hex, unhex};
+use crate::schedule::{self, Schedule};
 use crate::{circuit, dry_run, evm, genesis, op_evm, read, sp1, write};
 use anyhow::{Context, Result, ensure};
 use clap::ArgGroup;
 use serde_json::{Value, json};
-use statement::{Hash, Program, keccak256, sha256};
+use statement::{Hash, Program, keccak256, sha256, surcharge};
 use std::path::{Path, PathBuf};
 
 #[derive(clap::Args)]
@@ -41,6 +42,12 @@ pub struct Options {
     /// A range program whose proof the leaf verifies. Its key is put before the rules
     #[arg(long, value_name = "ELF", conflicts_with = "genesis")]
     range: Option<PathBuf>,
+    /// Allow surcharges for costly work, and propose these. Default with --genesis: the measured ones
+    #[arg(long, value_name = "FILE")]
+    schedule: Option<PathBuf>,
+    /// Allow no surcharge: a batch's prover gas must equal its execution gas
+    #[arg(long, conflicts_with = "schedule")]
+    no_schedule: bool,
     /// The address of SP1's Groth16 verifier on L1, of version v6.1.0
     #[arg(long, value_name = "ADDRESS", group = "verifier", value_parser = address)]
     sp1_verifier: Option<Hex<20>>,
@@ -79,6 +86,7 @@ pub fn make(options: &Options) -> Result<()> {
     if options.sp1_verifier.is_some() && options.sp1_code_hash.is_none() {
         eprintln!("Warning: without --sp1-code-hash, any contract can pose as SP1's verifier.");
     }
+    let schedule = choose_schedule(options)?;
     let circuit = match &options.circuit {
         Some(folder) => Some(circuit::hash_of(folder)?),
         None => (!options.quick).then(circuit::official),
@@ -96,6 +104,9 @@ pub fn make(options: &Options) -> Result<()> {
         rules.splice(..0, key.0);
     }
     let range = range.map(|(_, hash)| hash);
+    ensure!(!surcharge::split(&rules).1, "--rules begins with lignum's mark. Use --schedule");
+    let own_rules = String::from_utf8_lossy(&rules).into_owned();
+    let rules = if schedule.is_some() { surcharge::mark(&rules) } else { rules };
     let settings = Settings { circuit: circuit.map(Hex), program, range, dry_run };
     let program = Program { key, rules: sha256(&rules) };
     let development = circuit != Some(circuit::official());
@@ -110,13 +121,15 @@ pub fn make(options: &Options) -> Result<()> {
     if options.quick {
         write(&draft.join("StandIn.sol"), include_str!("../../contracts/StandIn.sol"))?;
     }
+    if let Some(schedule) = schedule {
+        write(&draft.join("schedule.json"), schedule.for_program(&program)?)?;
+    }
     write(&draft.join("rules.bin"), rules)?;
     std::fs::rename(draft, folder)?;
 
     println!("Wrote {}. The program's key is {}.", folder.display(), Hex(key.0));
     if options.genesis.is_some() {
-        let rules = String::from_utf8(read(&folder.join("rules.bin"))?)?;
-        println!("These rules cannot change after the deployment: {rules}");
+        println!("These rules cannot change after the deployment: {own_rules}");
     }
     if development {
         println!("Its proofs can be forged, so it deploys on development chains only.");
@@ -145,6 +158,18 @@ fn constants(options: &Options) -> Result<(Vec<u8>, Option<String>)> {
             Ok((rules, options.dry_run.clone()))
         }
     }
+}
+
+fn choose_schedule(options: &Options) -> Result<Option<Schedule>> {
+    let is_known = schedule::is_known_to(&read(&options.program)?);
+    let Some(file) = &options.schedule else {
+        let genesis = options.genesis.as_ref().filter(|_| is_known && !options.no_schedule);
+        return genesis.map(|it| Schedule::measured_for(&genesis::parse(&read(it)?)?)).transpose();
+    };
+    let program = options.program.display();
+    ensure!(is_known, "{program} would refuse every surcharge. Build it again from this commit");
+    let schedule = Schedule::parse(&read(file)?);
+    Ok(Some(schedule.with_context(|| format!("cannot use {}", file.display()))?))
 }
 
 /// Returns SP1's key of the program, and the hash of its file.

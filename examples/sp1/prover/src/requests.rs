@@ -8,7 +8,7 @@ use crate::step::Step;
 use crate::task::{Task, invalid};
 use crate::{dry_run, evm, read, write};
 use anyhow::{Context, Result};
-use statement::{Address, Claim, Frames, Header, Input, Mode, frames};
+use statement::{Address, Claim, Frames, Header, Input, Mode, frames, surcharge};
 
 /// Returns the word of the answer.
 pub fn answer(
@@ -45,7 +45,8 @@ pub fn answer(
 /// Runs a block's leaf without proving it.
 pub fn execute(keys: &KeyFolder, witness: &Witness) -> Result<Execution> {
     let work = Work { keys, prover: &provers::Quick, task: &Task::unattended() };
-    work.execute(&work.leaf(witness, Address::default())?)
+    let run = work.leaf(witness, Address::default())?;
+    work.outcome_of(&Step::Measure(Run { inner: vec![], ..run }))
 }
 
 struct Work<'a> {
@@ -72,7 +73,8 @@ impl Work<'_> {
         let mut bytes = witness_bytes(witness)?;
         if let (Some(program), Some(parts)) = (&self.keys.dry_run, &witness.parts) {
             self.task.enter("completing the witness");
-            bytes = dry_run::complete(program, &self.keys.rules, &bytes, parts)?;
+            let (rules, _) = surcharge::split(&self.keys.rules);
+            bytes = dry_run::complete(program, rules, &bytes, parts)?;
         }
         let (witness, inner) = self.prove_range(bytes)?;
         let mode = Mode::Leaf { rules: &self.keys.rules, parent, header, witness: &witness };
@@ -96,8 +98,11 @@ impl Work<'_> {
     /// SP1 would spend its half hour on a run that panics, too. An execution finds that in seconds.
     fn execute(&self, run: &Run) -> Result<Execution> {
         let bare = Run { elf: run.elf.clone(), input: run.input.clone(), inner: vec![] };
-        let outcome: Result<Execution, String> =
-            bincode::deserialize(&Step::Execute(bare).run(self.task)?)?;
+        self.outcome_of(&Step::Execute(bare))
+    }
+
+    fn outcome_of(&self, step: &Step) -> Result<Execution> {
+        let outcome: Result<Execution, String> = bincode::deserialize(&step.run(self.task)?)?;
         outcome.map_err(invalid)
     }
 

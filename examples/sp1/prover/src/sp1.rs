@@ -85,7 +85,7 @@ pub fn do_step() -> Result<Vec<u8>> {
     std::io::stdin().read_to_end(&mut request)?;
     report_phases();
     Ok(match bincode::deserialize(&request)? {
-        Step::Execute(run) => bincode::serialize(&execute(&run)?)?,
+        Step::Execute(run) | Step::Measure(run) => bincode::serialize(&execute(&run)?)?,
         Step::Compress(run) => bincode::serialize(&start(4)?.compress(&run.elf, stdin(&run)?)?)?,
         Step::Wrap(proof) => bincode::serialize(&start(1)?.wrap(&bincode::deserialize(&proof)?)?)?,
         Step::Groth16 { wrapped, circuit, .. } => {

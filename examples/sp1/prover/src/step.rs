@@ -33,6 +33,8 @@ pub enum Step {
         device: u32,
         for_l1: bool,
     },
+    /// Executes with SP1's own settings, because others change the gas that it reports.
+    Measure(Run),
 }
 
 /// SP1's own defaults suit 64 GiB or more. An operator's variable of the same name wins.
@@ -64,7 +66,7 @@ struct Cost {
 impl Step {
     fn name(&self) -> &'static str {
         match self {
-            Self::Execute(_) => "executing",
+            Self::Execute(_) | Self::Measure(_) => "executing",
             Self::Compress(run) if run.inner.is_empty() => "proving",
             Self::Compress(run) if run.inner.len() == 1 => "proving with an inner proof",
             Self::Compress(_) => "merging",
@@ -80,7 +82,7 @@ impl Step {
     pub fn run(&self, task: &Task) -> Result<Vec<u8>> {
         task.enter(self.name());
         let request = bincode::serialize(self)?;
-        let is_proof = !matches!(self, Self::Execute(_));
+        let is_proof = !matches!(self, Self::Execute(_) | Self::Measure(_));
         let cache = std::env::var_os("SP1_CACHE").filter(|_| is_proof).map(PathBuf::from);
         let cached = cache.as_ref().map(|it| it.join(hex::encode(statement::sha256(&request))));
         if let Some(file) = cached.as_ref().filter(|file| file.exists()) {
@@ -104,11 +106,12 @@ impl Step {
 
     fn in_child(&self, request: &[u8], output: &Path, task: &Task) -> Result<Cost> {
         let started = Instant::now();
+        let settings = if matches!(self, Self::Measure(_)) { &[][..] } else { &ENVIRONMENT };
         // This path still leads to the running binary after an update has replaced its file.
         let mut child = Command::new("/proc/self/exe")
             .arg("step")
             .arg(output)
-            .envs(ENVIRONMENT.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()))
+            .envs(settings.iter().copied().filter(|(name, _)| std::env::var_os(name).is_none()))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;

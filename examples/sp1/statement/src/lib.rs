@@ -9,6 +9,7 @@ mod header;
 mod input;
 mod modes;
 pub mod op_stack;
+pub mod surcharge;
 
 pub use claim::{Claim, Program, ProgramKey, leaf_work, merge_work, sha256};
 pub use header::Header;

@@ -2,7 +2,7 @@
 
 use crate::{
     Address, Claim, Hash, Header, Input, Mode, Program, Result, ensure, leaf_work, merge_work,
-    sha256,
+    sha256, surcharge,
 };
 
 /// What the rules need of the zkVM.
@@ -39,7 +39,12 @@ pub fn run(input: &[u8], range: Range, vm: &mut dyn Vm) -> Result<Vec<u8>> {
     match mode {
         Mode::Leaf { rules, parent, header, witness } => {
             ensure!(sha256(rules) == program.rules, "the rules are not those of the program");
-            let outcome = range(&Block { rules, parent: &parent, witness }, vm)?;
+            let (rules, allows_surcharge) = surcharge::split(rules);
+            let mut outcome = range(&Block { rules, parent: &parent, witness }, vm)?;
+            if allows_surcharge {
+                ensure!(header.prover_gas_used >= outcome.gas, "{}", surcharge::TOO_LITTLE);
+                outcome.gas = header.prover_gas_used;
+            }
             Ok(leaf(&parent, &header, &outcome, &account)?.public_values(&program))
         }
         Mode::Merge { left, right } => {

@@ -83,6 +83,33 @@ fn leaf(number: usize, rules: &[u8], change: fn(&mut Header)) -> Result<Vec<u8>>
     check(number as u8, Mode::Leaf { rules, parent, header, witness }).0
 }
 
+/// Checks the leaf of block 1 with other prover gas, and with fees that fit it or not.
+fn leaf_with_gas(rules: &[u8], added_gas: i64, added_fees: u128) -> Result<Vec<u8>> {
+    let (parent, mut header) = (header(0), header(1));
+    let witness = &header.encode();
+    header.prover_gas_used = header.prover_gas_used.strict_add_signed(added_gas);
+    let fees = u128::from(header.prover_gas_used) * u128::from(header.prover_price);
+    header.prover_fees = fees + added_fees;
+    let program = Program { rules: sha256(rules), ..program() };
+    let mode = Mode::Leaf { rules, parent, header, witness };
+    let own_rules_only: Range = |block, vm| {
+        assert_eq!(block.rules, RULES);
+        range(block, vm)
+    };
+    run(&Input { program, account: [1; 20], mode }.encode(), own_rules_only, &mut Needs::default())
+}
+
+#[test]
+fn only_marked_rules_allow_a_surcharge_and_none_allow_a_discount() {
+    let marked = &surcharge::mark(RULES);
+    assert!(leaf_with_gas(marked, 0, 0).is_ok() && leaf_with_gas(marked, 1, 0).is_ok());
+    assert_eq!(leaf_with_gas(marked, -1, 0), Err(surcharge::TOO_LITTLE.into()));
+    assert!(leaf_with_gas(marked, 1, 1).unwrap_err().contains("proverFees"));
+    for added_gas in [-1, 1] {
+        assert!(leaf_with_gas(RULES, added_gas, 0).unwrap_err().contains("proverGasUsed"));
+    }
+}
+
 #[test]
 fn a_leaf_states_the_hashes_and_the_work_of_the_typescript() {
     for number in [1, 2] {

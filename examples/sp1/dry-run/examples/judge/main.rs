@@ -6,15 +6,17 @@ mod genesis;
 #[allow(dead_code)]
 #[path = "../../../prover/src/evm.rs"]
 mod json;
+mod leaf;
 #[allow(dead_code)]
 #[path = "../../../prover/src/messages.rs"]
 mod messages;
 mod older;
 
 use anyhow::{Error, Result};
+use leaf::NoInnerProofs;
 use messages::{Hex, unhex};
 use serde_json::{Value, json};
-use statement::{Block, Frames, Header, Vm};
+use statement::{Block, Frames, Header};
 
 #[derive(serde::Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -34,14 +36,7 @@ struct Batch {
     /// The text of the witness file.
     witness: String,
     parts: Vec<String>,
-}
-
-struct NoInnerProofs;
-
-impl Vm for NoInnerProofs {
-    fn verify(&mut self, _: &[u32; 8], _: &[u8]) {
-        unreachable!("the program evm verifies no proof")
-    }
+    leaf: Option<leaf::Headers>,
 }
 
 fn judge(request: Request) -> Result<Value> {
@@ -59,6 +54,10 @@ fn judge(request: Request) -> Result<Value> {
     let completion = evm_dry_run::complete(&rules, &witness, &parts).map_err(Error::msg)?;
     if !completion.missing.is_empty() {
         return Ok(json!({ "missing": Vec::from_iter(completion.missing.into_iter().map(Hex)) }));
+    }
+    if let Some(headers) = &batch.leaf {
+        leaf::check(headers, &rules, &completion.witness, evm::range)?;
+        return Ok(json!({ "accepted": true }));
     }
     let parent = Header {
         state_root: batch.parent_root.0,

@@ -1,0 +1,38 @@
+/**
+ * Counts the costly work of a block: what any EVM chain has, and the receipts of a new L1 origin, which no gas pays for.
+ */
+import { Effect, Record } from "effect"
+import type { Hex } from "viem"
+import { evmUsage } from "../../src/rollup/sources/EvmUsage.ts"
+import type { Call as NodeCall } from "../../src/rollup/sources/JsonRpc.ts"
+import { down, faultOfNode } from "../../src/rollup/sources/Source.ts"
+import { type Call, Pruned } from "./opChain.ts"
+import type { Witnesses } from "./witness.ts"
+
+const asEffect = (execution: Call): NodeCall => (result, method, params) =>
+  Effect.tryPromise({
+    try: () => execution(result, method, ...params as ReadonlyArray<unknown>),
+    catch: (error) => error instanceof Error ? faultOfNode(error.message) : down(String(error))
+  })
+
+interface Asked {
+  readonly height: number
+  readonly hash: string
+  readonly gasUsed: string
+  readonly counters: ReadonlyArray<string>
+}
+
+/** @param witnesses undefined without a node of L1. The receipts are then not counted */
+export const usageOf = async (
+  execution: Call,
+  witnesses: Witnesses | undefined,
+  { counters, gasUsed, hash, height }: Asked
+): Promise<Readonly<Record<string, string>>> => {
+  const counting = evmUsage(asEffect(execution), { hash: hash as Hex, gas: BigInt(gasUsed) }, counters)
+  const usage = await Effect.runPromise(Effect.mapError(counting, ({ code, reason }) => {
+    return code === "SourcePruned" ? new Pruned(reason) : new Error(reason)
+  }))
+  const counted = Record.map(usage, String)
+  if (witnesses === undefined || !counters.includes("L1_RECEIPT_KIB")) return counted
+  return { ...counted, L1_RECEIPT_KIB: String(Math.floor(await witnesses.l1BytesOf(height) / 1_024)) }
+}
