@@ -2,6 +2,7 @@
  * A chain as busy as Base, from its node to L1. The chain is a mock, and proofs are stand-ins.
  */
 import type { Act } from "./busy/Act.ts"
+import { costlyWork } from "./busy/costlyWork.ts"
 import { costShock } from "./busy/costShock.ts"
 import { days, nodes, overload } from "./busy/keepUp.ts"
 import { absent, spike } from "./busy/races.ts"
@@ -11,6 +12,7 @@ import { BadInput, type Bar, type Bench, type BenchOptions, type Measurements } 
 const acts: Readonly<Record<string, Act>> = {
   // Settlement, in virtual time.
   days,
+  costlyWork,
   overload,
   nodes,
   spike,

@@ -1,42 +1,21 @@
 /**
- * The market at real prices, in the pure engine. The rollup has Ethereum's blocks, and what `deploy` and `init` derive
- * from a highest base fee of 150 gwei. Each row is the worst of all seeds.
+ * The market at real prices, in the pure engine. `market/usual.ts` has the rollup. Each row is the worst of all seeds.
  */
-import { Effect, Schema } from "effect"
-import { builtInSystems } from "../src/domain/BuiltInSystems.ts"
+import { Effect } from "effect"
 import { hour } from "../src/laboratory/market/Experiments.ts"
 import { covers, type FeeSeries, startOf } from "../src/laboratory/market/FeeSeries.ts"
 import { fittedFees, spikeWeeks } from "../src/laboratory/market/FittedFees.ts"
-import type { Setting } from "../src/laboratory/market/Market.ts"
 import { readFees } from "../src/laboratory/market/Recordings.ts"
-import { Scenario } from "../src/laboratory/market/Scenario.ts"
-import { withDefaults } from "../src/rollup/config/Defaults.ts"
-import { RollupTerms } from "../src/rollup/config/RollupTerms.ts"
+import { costRise } from "./market/configured.ts"
 import { engines, replay, speed } from "./market/engines.ts"
 import { gas, oneProvider, smallPots, spike } from "./market/gas.ts"
 import { ledParts } from "./market/led.ts"
+import { outlook } from "./market/outlook.ts"
 import type { Part } from "./market/Part.ts"
 import { price } from "./market/price.ts"
 import { relay, sharing } from "./market/sharing.ts"
+import { usualSetting } from "./market/usual.ts"
 import { BadInput, type Bar, type Bench } from "./Report.ts"
-
-/** A pot of 0.000225 ETH at the target, as in the example of `docs/rollup/deployment.md`. */
-const file = {
-  blockGas: 45_000_000,
-  blockTime: "12 seconds",
-  checkpointInterval: 4,
-  price: { floor: "0.01 gwei" },
-  market: { highestBaseFee: "150 gwei" }
-}
-
-const terms = withDefaults(2, Schema.decodeSync(RollupTerms)(file), file)
-
-const settingOf = (seed: number): Setting => ({
-  terms,
-  system: builtInSystems.groth16,
-  scenario: Scenario.make({ seed }),
-  baseFees: () => 0n
-})
 
 const parts: Readonly<Record<string, Part>> = {
   gas,
@@ -44,6 +23,8 @@ const parts: Readonly<Record<string, Part>> = {
   spike,
   "one-provider": oneProvider,
   price,
+  "cost-rise": costRise,
+  outlook,
   sharing,
   relay,
   ...ledParts,
@@ -53,7 +34,7 @@ const parts: Readonly<Record<string, Part>> = {
 }
 
 /** These take long, and chance hardly changes them. */
-const runOnce: ReadonlyArray<string> = ["one-provider", "led-engines", "speed", "engines", "replay"]
+const runOnce: ReadonlyArray<string> = ["one-provider", "outlook", "led-chance", "led-engines", "speed", "engines", "replay"]
 
 const readWeeks = async (csv: string): Promise<FeeSeries> => {
   const fees = await Effect.runPromise(Effect.mapError(readFees(csv), ({ message }) => new BadInput(message)))
@@ -82,7 +63,7 @@ export const bench: Bench = {
       const measured: Array<ReadonlyArray<Bar>> = []
       for (let each = seed; each < seed + (runOnce.includes(name) ? 1 : runs); each++) {
         progress(`${name}, seed ${each}`)
-        measured.push(await Effect.runPromise(part(settingOf(each), recorded ?? fittedFees(each))))
+        measured.push(await Effect.runPromise(part(usualSetting(each), recorded ?? fittedFees(each))))
       }
       bars.push(...worstOf(measured))
     }

@@ -16,10 +16,12 @@ import { toHex } from "viem/utils"
 import { toHex32 } from "../../src/domain/Hash.ts"
 import { type Forecast, forecast, room } from "../../src/domain/source/Sizing.ts"
 import type { SourceBlock } from "../../src/domain/source/SourceChain.ts"
+import type { GasSchedule } from "../../src/domain/source/Surcharge.ts"
 import { type Market, marketOf } from "../../src/laboratory/market/Market.ts"
 import { Scenario, type ScenarioJson } from "../../src/laboratory/market/Scenario.ts"
 import { readStudy } from "../../src/laboratory/market/Study.ts"
 import { sizesOf, workloadOf } from "../../src/rollup/config/Workload.ts"
+import { addressOf, precompiles } from "../../src/rollup/sources/CallCounter.ts"
 
 export const blocksADay = 43_200
 
@@ -35,12 +37,22 @@ export const blockAt = (seed: number, height: number): SourceBlock => ({
   timestamp: BigInt(2 * height)
 })
 
-export const serveChain = async (seed: number): Promise<{ readonly url: string; readonly server: Server }> => {
-  const server = createServer(async (request, response) => {
-    const { id, params: [which = ""] } = await json(request) as { id: number; params: Array<string> }
+/** The gas that a block spends on KZG checks. */
+export type KzgGas = (block: SourceBlock) => number
+
+const kzg = "KZG_POINT_EVALUATION"
+
+/** Each block has one transaction, whose hash is the block's. */
+export const serveChain = async (seed: number, kzgOf: KzgGas = () => 0): Promise<{ readonly url: string; readonly server: Server }> => {
+  const resultOf = (method: string, which: string): unknown => {
+    if (method === "debug_traceBlockByHash") return [{ txHash: which, result: { [addressOf(precompiles[kzg]!)]: {} } }]
+    if (method === "debug_traceTransaction") return { [kzg]: kzgOf(blockAt(seed, Number(which) - 1)) }
     const { gas, height, timestamp, ...hashes } = blockAt(seed, which.startsWith("0x") ? Number(which) : startHeight)
-    const result = { ...hashes, number: toHex(height), gasUsed: toHex(gas), timestamp: toHex(timestamp) }
-    response.end(JSON.stringify({ jsonrpc: "2.0", id, result }))
+    return { ...hashes, number: toHex(height), gasUsed: toHex(gas), timestamp: toHex(timestamp) }
+  }
+  const server = createServer(async (request, response) => {
+    const { id, method, params: [which = ""] } = await json(request) as { id: number; method: string; params: Array<string> }
+    response.end(JSON.stringify({ jsonrpc: "2.0", id, result: resultOf(method, which) }))
   })
   await once(server.listen(0, "127.0.0.1"), "listening")
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, server }
@@ -77,12 +89,17 @@ export interface Planned {
 }
 
 /** Derives the sizes from the files and the mock, as the commands do. */
-export const plan = async (seed: number, manifest: object = {}, rollup: object = {}): Promise<Planned> => {
+export const plan = async (
+  seed: number,
+  manifest: object = {},
+  rollup: Readonly<Record<string, unknown>> & { readonly source?: { readonly kind: "evm"; readonly schedule?: GasSchedule | undefined } } = {},
+  kzgOf: KzgGas = () => 0
+): Promise<Planned> => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-busy-"))
   mkdirSync(join(folder, "keys"))
   writeFileSync(join(folder, "keys/manifest.json"), JSON.stringify({ ...manifestJson, ...manifest }))
   writeFileSync(join(folder, "rollup.json"), JSON.stringify({ ...rollupJson, ...rollup }))
-  const { server, url } = await serveChain(seed)
+  const { server, url } = await serveChain(seed, kzgOf)
   const reading = readStudy(join(folder, "rollup.json"), Scenario.make({}), url)
   const { cases } = await Effect.runPromise(Effect.provide(reading, NodeServices.layer)).finally(() => {
     server.close()
@@ -91,7 +108,8 @@ export const plan = async (seed: number, manifest: object = {}, rollup: object =
   const { setting } = cases[0]!
   const { speed, traffic } = setting.source!
   const workload = workloadOf(setting.terms, traffic, setting.system, speed)
-  const gas = Array.from({ length: blocksADay }, (_, i) => Number(blockAt(seed, startHeight + i).gas))
+  const proverGasOf = (block: SourceBlock): number => Number(block.gas) + (rollup.source?.schedule?.[kzg] ?? 0) * kzgOf(block)
+  const gas = Array.from({ length: blocksADay }, (_, i) => proverGasOf(blockAt(seed, startHeight + i)))
   return {
     usual: forecast(workload, sizesOf(setting.terms)),
     busy: forecast(workload, sizesOf(setting.terms), room),

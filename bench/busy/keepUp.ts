@@ -36,7 +36,7 @@ interface Played extends Outcome {
   readonly alarmAt: number
 }
 
-const play = (market: Market): Played => {
+export const play = (market: Market): Played => {
   const run = new Run(market)
   const { chain } = run
   const { checkpointInterval } = market.rollup

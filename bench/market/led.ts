@@ -2,7 +2,7 @@
  * Whether any way to play led runs pays better than the node's own (ST-12, OC-6). All nodes send through a relay.
  * `Surroundings.ts` describes the other provers, and says what a gain is.
  */
-import { Duration, Effect } from "effect"
+import { Array, Duration, Effect } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
 import { provers, withRelay } from "../../src/laboratory/market/Experiments.ts"
@@ -26,6 +26,7 @@ import {
 } from "../../src/laboratory/market/Surroundings.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
 import type { Bar } from "../Report.ts"
+import { configured } from "./configured.ts"
 import { type Part, withoutBar } from "./Part.ts"
 import { players as racers } from "./sharing.ts"
 
@@ -112,6 +113,36 @@ const backlog: Part = (usual, fees) => {
   return Effect.map(rows, (all) => all.map(withoutBar))
 }
 
+/** Their timing changes which prover is whose deputy, and so who gets the runs that others miss. */
+const shifters: ReadonlyArray<PlayerName> = ["baits", "drags", "obstructs", "settles-late"]
+const daysOfChance = 30
+
+/** A single day in the mixed field is much a matter of luck. This gives the mean of many, and how they scatter. */
+const chance: Part = Effect.fnUntraced(function*(usual) {
+  const days = yield* Effect.forEach(
+    Array.range(0, daysOfChance - 1),
+    Effect.fnUntraced(function*(day) {
+      const setting = { ...usual, scenario: { ...usual.scenario, seed: usual.scenario.seed + day } }
+      return yield* Effect.forEach(shifters, (yield* seatOf(setting, { others: mixedField(setting) })).play)
+    })
+  )
+  const meanOf = (values: ReadonlyArray<number>): number => values.reduce((sum, each) => sum + each) / values.length
+  return shifters.flatMap((player, i) => {
+    const gains = days.map((day) => day[i]!.gain)
+    const gain = meanOf(gains)
+    const id = `led, mixed, ${player}, ${daysOfChance} days`
+    return [
+      { id: `${id}: mean gain`, value: gain, unit: "%", atMost: 10 },
+      { id: `${id}: standard deviation of a day's gain`, value: Math.sqrt(meanOf(gains.map((each) => (each - gain) ** 2))), unit: "points" },
+      { id: `${id}: honest provers keep`, value: meanOf(days.map((day) => day[i]!.kept)), unit: "%", atLeast: 90 }
+    ]
+  })
+})
+
+const asConfigured: Part = (usual) => {
+  return Effect.flatMap(seatIn(configured(usual, true), { hours: 24, baseFee: 1 }), (seat) => rowsOf("as configured", seat))
+}
+
 /** In that time, the returning prover comes back, and the first visitor joins and leaves. */
 const hoursOfNodes = 4.5
 
@@ -141,6 +172,8 @@ export const ledParts: Readonly<Record<string, Part>> = {
   // The seat's three provers deviate together. A profit is that of one of them, so a gain is that for each bond.
   "led-bonds": partOf("3 bonds", (usual) => ({ seat: { count: 3 }, others: mixedField(usual) })),
   "led-slow-proof": (usual, fees) => partOf("slow proof for L1", () => ({}))(withSlowProof(usual), fees),
+  "led-chance": chance,
+  "led-configured": asConfigured,
   "led-march": march,
   "led-backlog": backlog,
   "led-engines": engines

@@ -1,0 +1,64 @@
+/**
+ * A busy chain that spends 2 % of its gas on KZG checks, under the SP1 example's schedule.
+ */
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import type { GasSchedule } from "../../src/domain/source/Surcharge.ts"
+import type { Market } from "../../src/laboratory/market/Market.ts"
+import { packageRoot } from "../../src/platform/process/Folders.ts"
+import type { Bar } from "../Report.ts"
+import type { Act } from "./Act.ts"
+import { blockAt, type KzgGas, plan, startHeight } from "./BaseLike.ts"
+import { play } from "./keepUp.ts"
+
+/** The work in a unit of KZG's gas, as a multiple of the usual. `npm run -s sp1 -- --cycles` measures it. */
+const kzgWork = 45
+
+const { surcharges } = JSON.parse(readFileSync(join(packageRoot, "examples/sp1/programs/evm/schedule.json"), "utf8"))
+
+const patterns: Readonly<Record<string, KzgGas>> = {
+  "in every block": ({ gas }) => Math.round(0.02 * Number(gas)),
+  "in a fifth of the blocks": ({ gas }) => gas % 5n === 0n ? Math.round(0.1 * Number(gas)) : 0,
+  "in whole blocks": ({ gas }) => gas % 50n === 0n ? Number(gas) : 0
+}
+
+/** Proofs take the time of their true work, whatever the batch's prover gas says. */
+const withTrueWork = (market: Market, seed: number, kzgOf: KzgGas): Market => {
+  const workOf = (batch: number): number => {
+    let work = 0
+    for (let second = market.openedAt(batch); second <= market.madeAt(batch); second += 2) {
+      const block = blockAt(seed, startHeight + second / 2)
+      work += Number(block.gas) + (kzgWork - 1) * kzgOf(block)
+    }
+    return work
+  }
+  return { ...market, provingTime: (batch) => market.provingTime(batch, BigInt(workOf(batch))) }
+}
+
+const playDay = async (seed: number, kzgOf: KzgGas, schedule: GasSchedule | undefined) => {
+  const { marketFor, usual } = await plan(seed, {}, { source: { kind: "evm", schedule } }, kzgOf)
+  const market = withTrueWork(marketFor(usual.workers, { duration: "1 day" }), seed, kzgOf)
+  const { blocks, gas, longestWait } = play(market)
+  const total = (of: (batch: number) => number): number => Array.from({ length: blocks }, (_, i) => of(i + 1)).reduce((sum, each) => sum + each)
+  const proverGas = total((batch) => Number(market.demand(batch, 0n)))
+  const pay = proverGas * Number(market.rollup.price.floor) / total((batch) => market.provingTime(batch, 0n))
+  return { gas, pay, proverGas, wait: 1_000 * longestWait / usual.wait, workers: usual.workers }
+}
+
+export const costlyWork: Act = async ({ seed }) => {
+  const usual = await playDay(seed, () => 0, surcharges)
+  const bars: Array<Bar> = []
+  for (const [name, kzgOf] of Object.entries(patterns)) {
+    const { gas, pay, proverGas, wait, workers } = await playDay(seed, kzgOf, surcharges)
+    const rise = proverGas / usual.proverGas
+    bars.push(...[
+      { id: "pay for a second of work", value: pay / usual.pay, unit: "of the usual", atLeast: 0.8, atMost: 1.2 },
+      { id: "printed workers", value: workers, unit: "" },
+      { id: "longest wait", value: wait, unit: "of the printed one", atMost: 1 },
+      { id: "prover gas", value: rise, unit: "times the usual" },
+      { id: "L1's gas", value: gas / usual.gas, unit: "times the usual", atMost: rise }
+    ].map((bar) => ({ ...bar, id: `KZG ${name}: ${bar.id}` })))
+  }
+  const { pay } = await playDay(seed, patterns["in every block"]!, undefined)
+  return [...bars, { id: "KZG without a schedule: pay for a second of work", value: pay / usual.pay, unit: "of the usual" }]
+}

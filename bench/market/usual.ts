@@ -1,0 +1,27 @@
+/**
+ * The bench's rollup. It has Ethereum's blocks, and what `deploy` and `init` derive from a highest base fee of 150 gwei.
+ */
+import { Schema } from "effect"
+import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
+import type { Setting } from "../../src/laboratory/market/Market.ts"
+import { Scenario } from "../../src/laboratory/market/Scenario.ts"
+import { withDefaults } from "../../src/rollup/config/Defaults.ts"
+import { RollupTerms } from "../../src/rollup/config/RollupTerms.ts"
+
+/** A pot of 0.000225 ETH at the target, as in the example of `docs/rollup/deployment.md`. */
+const file = {
+  blockGas: 45_000_000,
+  blockTime: "12 seconds",
+  checkpointInterval: 4,
+  price: { floor: "0.01 gwei" },
+  market: { highestBaseFee: "150 gwei" }
+}
+
+const terms = withDefaults(2, Schema.decodeSync(RollupTerms)(file), file)
+
+export const usualSetting = (seed: number): Setting => ({
+  terms,
+  system: builtInSystems.groth16,
+  scenario: Scenario.make({ seed }),
+  baseFees: () => 0n
+})
