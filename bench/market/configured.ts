@@ -49,7 +49,7 @@ export const configured = (usual: Setting, ledRuns: boolean): Setting => {
 }
 
 /** Proving becomes five times as costly after six hours. All provers flag, and skip what does not pay. */
-export const afterRise = (setting: Setting, hours: number = 24): ReturnType<typeof run> =>
+export const afterRise = (setting: Setting, hours: number): ReturnType<typeof run> =>
   run(trial(setting, {
     hours,
     baseFee: 1,
@@ -63,13 +63,14 @@ export const costRise: Part = Effect.fnUntraced(function*(usual) {
   for (const [rule, ledRuns] of [["open race", false], ["led runs", true]] as const) {
     const setting = configured(usual, ledRuns)
     const { parameters, reserve } = setting.terms
-    const outcome = yield* afterRise(setting)
-    const { bonusCap, bonusRamp } = usual.terms.parameters
-    const former = yield* afterRise({ ...setting, terms: withRise(setting.terms, { bonusCap, bonusRamp, reserve: parameters.fallbackBounty }) })
+    const outcome = yield* afterRise(setting, 72)
+    const { bonusCap, bonusRamp, signalStep } = usual.terms.parameters
+    const defaults = { bonusCap, bonusRamp, signalStep, reserve: parameters.fallbackBounty }
+    const former = yield* afterRise({ ...setting, terms: withRise(setting.terms, defaults) }, 12)
     rows.push(
       { id: `cost x5, ${rule}: longest wait`, value: outcome.longestWait / 60, unit: "min", atMost: 120 },
       { id: `cost x5, ${rule}: part of the reserve that is spent`, value: 100 - 100 * Number(outcome.reserve) / Number(reserve), unit: "%" },
-      { id: `cost x5, ${rule}: longest wait with the default bonus and reserve`, value: former.longestWait / 60, unit: "min" }
+      { id: `cost x5, ${rule}: longest wait with the defaults, in the 6 hours after it`, value: former.longestWait / 60, unit: "min" }
     )
   }
   return rows

@@ -195,11 +195,11 @@ export const configure = Command.make(
     }
 
     const key = yield* prepareKey(given, isDevelopmentChain(chainId))
-    const { bonusCap, bonusRamp, reserve } = preview.rise
+    const { bonusCap, bonusRamp, reserve, signalStep } = preview.rise
     const derived = {
       price: { floor: answers.price || exactAmount(draft.price.floor) },
       reserve: exactAmount(reserve),
-      parameters: { bonusCap: exactAmount(bonusCap), bonusRamp: `${bonusRamp / 60} minutes` }
+      parameters: { bonusCap: exactAmount(bonusCap), bonusRamp: `${bonusRamp / 60} minutes`, signalStep: signalStep / 1e6 }
     }
     yield* writeFiles(config, "rollup", { ...json, ...derived }, key)
     yield* printLines(nextSteps(config, key))

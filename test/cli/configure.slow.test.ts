@@ -97,8 +97,12 @@ it.live("it takes the key folder's schedule if the node counts, and proposes a r
     expect(unable.json.source).toEqual({ kind: "command" })
 
     const { json, stderr } = yield* configure({ KZG: 5 })
-    expect(json).toMatchObject({ source: { schedule: { KZG: 40 } }, reserve: expect.stringMatching(/ ETH$/), parameters: { bonusRamp: "60 minutes" } })
-    expect(stderr).toMatch(/traffic +300 gas[^]*costliest block .* 30 million gas at 45 times[^]*highest price +80 gwei[^]*1 day of fees/)
+    expect(json).toMatchObject({
+      source: { schedule: { KZG: 40 } },
+      reserve: expect.stringMatching(/ ETH$/),
+      parameters: { bonusRamp: "60 minutes", signalStep: 1.6 }
+    })
+    expect(stderr).toMatch(/traffic +300 gas[^]*costliest block .* 30 million gas at 45 times[^]*highest price +80 gwei[^]*3 days of fees/)
 
     const deploy = run(`deploy --config ${folder}/rollup.json --source ${source} --dry-run`)
     rmSync(`${folder}/keys/schedule.json`)

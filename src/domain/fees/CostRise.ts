@@ -5,8 +5,11 @@
  * that skip losses then wait for the age bonus (RW-6). By default that grows for 12 hours, and the reserve is too small
  * to pay it, so settlement stops. Here the bonus reaches within an hour what the highest vote would have paid.
  *
+ * Batches also wait while provers hold their updates back to vote (FM-7), one epoch for each raise. With larger steps,
+ * three raises give four times the price, where the default takes seven.
+ *
  * Example: a batch pays 0.0004 ETH, and there are 2,400 a day. The bonus grows to 0.0028 ETH, and the reserve gets
- * 0.96 ETH. That is enough for the batches of three and a half hours at the cap.
+ * 2.9 ETH. That is enough for the batches of ten hours at the cap.
  */
 import { max, min } from "effect/BigInt"
 import { signalOne } from "../Block.ts"
@@ -18,9 +21,12 @@ export interface RiseTerms {
   readonly bonusCap: bigint
   /** In seconds. */
   readonly bonusRamp: number
+  /** In millionths. */
+  readonly signalStep: number
 }
 
-export const usualReserveDays = 1
+/** Under a fivefold cost, this lasts for a weekend, until the team has raised the floor. */
+export const usualReserveDays = 3
 
 /** The contracts keep the cap in 80 bits. */
 const highestCap = 2n ** 80n - 1n
@@ -41,6 +47,7 @@ export const riseTerms = (
   return {
     reserve: max(roundedUp(dailyPots * BigInt(Math.round(1_000 * days)) / 1_000n), fallbackBounty),
     bonusCap: min(roundedUp(pot * (BigInt(signalMax) - signalOne) / signalOne), highestCap),
-    bonusRamp: 3_600
+    bonusRamp: 3_600,
+    signalStep: 1_600_000
   }
 }

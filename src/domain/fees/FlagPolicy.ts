@@ -8,6 +8,7 @@ import { ProverPrice } from "../Amount.ts"
 import { type Header, signalOne } from "../Block.ts"
 import { rulesOf, type WithMarket } from "../contracts/MarketRules.ts"
 import { roundOf } from "../contracts/Petition.ts"
+import type { RewardShares } from "../contracts/Rewards.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import { shortAmount } from "../Ether.ts"
 import type { SignalRule } from "./FeeSignal.ts"
@@ -22,11 +23,23 @@ export interface FlagPolicy {
   readonly costPerGas: bigint
   /** The smallest acceptable margin between price and cost, in wei per prover gas. */
   readonly minMargin: bigint
-  /** The part of a pot that the prover of a block earns, in basis points: the leaf share, and the merge share where there is no merge work (RW-2). */
+  /** The part of a pot that the node sets against that cost: {@link countedShare}. */
   readonly leafShare: number
   /** How long the margin must have been too low, in seconds of the headers' time: a dip is no reason to flag. */
   readonly flagAfter: bigint
 }
+
+/**
+ * The part of a pot that a node sets against its cost, in basis points.
+ *
+ * Provers earn the merge share as well: for merges, or with the block where proofs have none (RW-2). But a node that
+ * skips losses judges a block by its own pay alone (OC-3), and must flag by the same measure. Otherwise there would be
+ * prices at which it neither proves nor flags, and every block would wait for its age bonus.
+ */
+export const countedShare = (
+  { leaf, merge }: RewardShares,
+  { mergeWork, skipsLosses }: { readonly mergeWork: boolean; readonly skipsLosses: boolean }
+): number => mergeWork && skipsLosses ? leaf : leaf + merge
 
 /** The state of the signal on L1, and of this node in it. */
 export interface SignalStanding {

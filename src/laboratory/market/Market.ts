@@ -8,7 +8,7 @@ import { cappedGas, ProverGas, type Wei } from "../../domain/Amount.ts"
 import { usualHonkHeaders } from "../../domain/BuiltInSystems.ts"
 import { refundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type CallGas, isMeasured, updateGas } from "../../domain/fees/CallGas.ts"
-import type { FlagPolicy } from "../../domain/fees/FlagPolicy.ts"
+import { countedShare, type FlagPolicy } from "../../domain/fees/FlagPolicy.ts"
 import { limitsFor, patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
@@ -180,10 +180,9 @@ const groupOf = (setting: Setting, rollup: RollupConfig, { busyWorkers, usualTim
     return cost < highestPrice ? cost : highestPrice
   }
   const flags = given.flags || player.alwaysFlags === true
-  const { leaf, merge } = rollup.parameters.shares
   const flagging = {
     minMargin: player.alwaysFlags ? highestPrice : 0n,
-    leafShare: leaf + merge,
+    leafShare: countedShare(rollup.parameters.shares, { mergeWork: setting.system.merges, skipsLosses: given.skipsLosses }),
     flagAfter: BigInt(Duration.toSeconds(usualFlagAfter))
   }
   return {

@@ -4,6 +4,7 @@
 import { Context, Duration, Effect, type Option } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { countedShare } from "../../domain/fees/FlagPolicy.ts"
 import { defaultHintRules } from "../../domain/planning/Hint.ts"
 import { sharingOf } from "../../domain/planning/Sharing.ts"
 import { L1PollInterval } from "../../chains/l1/view/Follower.ts"
@@ -25,7 +26,8 @@ export interface RoleDecisions extends Pick<NodeConfig, "rollup" | "work" | "set
 export const roleSettings = (
   { flagging, gossip, l1, proving, rollup, settling, work }: RoleDecisions,
   costs: Costs,
-  l1GasPrice: Effect.Effect<Option.Option<bigint>>
+  l1GasPrice: Effect.Effect<Option.Option<bigint>>,
+  mergeWork: boolean = false
 ): Context.Context<SettlerOptions | FeeOptions> => {
   const { parameters } = rollup
   const usualClaims = AuditorOptions.defaultValue()
@@ -70,8 +72,9 @@ export const roleSettings = (
             return costs.provingCost
           },
           minMargin: flagging.minMargin,
-          // Provers earn the merge share as well: for merges, or with the block where proofs have none (RW-2).
-          leafShare: parameters.shares.leaf + parameters.shares.merge,
+          get leafShare() {
+            return countedShare(parameters.shares, { mergeWork, skipsLosses: costs.reservationPrice > 0n })
+          },
           flagAfter: BigInt(Math.ceil(Duration.toSeconds(flagging.flagAfter)))
         }
       })

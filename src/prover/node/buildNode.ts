@@ -32,7 +32,7 @@ import { withBlockTime } from "../../domain/ProofTimes.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
-import type { ProofSystem } from "../../proofs/ProofSystem.ts"
+import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { type ApiAddress, type ApiPort, openApiPort } from "../api/ApiPort.ts"
 import { serveApi } from "../api/ApiServer.ts"
 import { SourceHeights } from "../api/viewChanges.ts"
@@ -149,7 +149,7 @@ const heightsOf = <E>({ addresses, operator }: NodePlan<E>): Context.Context<nev
 }
 
 /** Builds what the control roles need. */
-const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment: Deployment, signer: Signer) {
+const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment: Deployment, signer: Signer, mergeWork: boolean) {
   const { addresses, operator, sharesAccount } = plan
   const { api, l1, quotePort } = operator
   const chainId = BigInt(deployment.chainId)
@@ -159,7 +159,7 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
   const gossip = yield* peersPort(operator, deployment, signer, sharesAccount ? "the proof exchange" : "the node", bootstrap)
   const ports = Context.merge(
     yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), layerMovingLedger(ledgerUrls(addresses)))),
-    roleSettings(operator, costs, yield* makeL1GasPrice(yield* L1Client))
+    roleSettings(operator, costs, yield* makeL1GasPrice(yield* L1Client), mergeWork)
   )
   /** Serves the node's page and API. `parts` and `reprice` reach the roles wherever they run. */
   const serve = Effect.fnUntraced(function*(port: ApiPort, parts: NodeParts, reprice: Reprice) {
@@ -218,7 +218,7 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
     const systems = yield* openSystems(plan, deploying)
     const known = yield* deploying
     const host = Context.merge(systems, yield* Effect.provideContext(openHost(plan), systems))
-    const control = signer && (yield* onL1(openControl(plan, known, signer)))
+    const control = signer && (yield* onL1(openControl(plan, known, signer, Context.get(systems, ProofSystem).mergeWork)))
     const { address, connect } = yield* Effect.provideContext(place(control, known), host)
     if (address === undefined || data === undefined) return connect
     yield* announceIn(join(data, rpcFile), Schema.encodeSync(RpcFile)({ ...address, pid: process.pid }))

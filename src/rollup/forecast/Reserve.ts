@@ -23,10 +23,10 @@ export const proposeRise = (plan: Plan, days: number): RiseTerms => {
   return riseTerms(plan.terms.parameters, { batchesADay: loadOf(plan).blocks, dailyPots: dailyPotsOf(plan) }, days)
 }
 
-export const withRise = <Terms extends RollupTerms>(terms: Terms, { bonusCap, bonusRamp, reserve }: RiseTerms): Terms => ({
+export const withRise = <Terms extends RollupTerms>(terms: Terms, { bonusCap, reserve, ...rest }: RiseTerms): Terms => ({
   ...terms,
   reserve: Wei.make(reserve),
-  parameters: new ProtocolParameters({ ...terms.parameters, bonusCap: Wei.make(bonusCap), bonusRamp })
+  parameters: new ProtocolParameters({ ...terms.parameters, ...rest, bonusCap: Wei.make(bonusCap) })
 })
 
 export function* riseFacts(plan: Plan): Generator<Fact> {

@@ -1,11 +1,14 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it, vi } from "@effect/vitest"
-import { Duration, Effect, Schema } from "effect"
+import { Context, Duration, Effect, Schema } from "effect"
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { NodeConfigJson, readNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
+import { costsOf, setCosts } from "../../../src/prover/node/NodeService.ts"
+import { roleSettings } from "../../../src/prover/node/RoleSettings.ts"
+import { FeeOptions } from "../../../src/prover/roles/fees/FeeController.ts"
 import { least, leastJoin } from "./configurations.ts"
 
 const inFolder = <A, E, R>(use: (folder: string, write: (config: unknown) => string) => Effect.Effect<A, E, R>) =>
@@ -49,6 +52,18 @@ describe("the configuration of a node", () => {
           work: { reservationPrice: "20000000000" }
         }))
         assert.deepStrictEqual(yield* readNodeConfig(write(yield* Schema.encodeEffect(NodeConfigJson)(given))), given)
+      })
+    ))
+
+  it.effect("a node that skips losses flags by the pay of a block's own proof", () =>
+    inFolder((_, write) =>
+      Effect.gen(function*() {
+        const config = yield* readNodeConfig(write({ ...least, flagging: { provingCost: "7" } }))
+        const costs = costsOf(config)
+        const [merged, unmerged] = [true, false].map((merges) => Context.get(roleSettings(config, costs, Effect.succeedNone, merges), FeeOptions))
+        assert.strictEqual(merged.flagging.leafShare, 7_500)
+        yield* setCosts(costs)(7n)
+        assert.deepStrictEqual([merged.flagging.leafShare, unmerged.flagging.leafShare], [6_000, 7_500])
       })
     ))
 

@@ -15,7 +15,7 @@ it("names the costliest block, and a batch that no attempt finishes without a sc
     expect.stringMatching(/^costliest batch 9 h 5\d min because no schedule counts costly work; beyond every time limit$/),
     expect.stringMatching(/settlement could stop there.*lower `blockGas`, or adopt a schedule/)
   ])
-  expect(review(stated, true).slice(1)).toEqual([expect.stringMatching(/^costliest batch 48 min .*; within the time limit$/)])
+  expect(review(stated, true).slice(1)).toEqual([expect.stringMatching(/^costliest batch 47 min .*; within the time limit$/)])
 })
 
 it("lets a block's time limit grow with its prover gas", () => {
