@@ -498,6 +498,14 @@ groups:
           summary: "A validator's node has deleted blocks that the validator needs, and no other validator supplies their batches."
           description: "Name an L2 node that has those blocks in `--source`. Or have this node sync them again: on an OP Stack chain, let op-node derive the chain from L1 again, from before those blocks. Or wait until L1 has a checkpoint beyond them, from which the validator can go on. If all validators fail at one block, follow \"A block that cannot be read\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSurchargeUnknown
+        expr: "lignum_condition{code=\"SurchargeUnknown\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The rollup's terms have a schedule, and a validator's node does not count the costly work of a block. The validator makes no batch, because it would have to guess the prover gas."
+          description: "Name a node that passes `lignum check source` in `--source`, and the validator goes on by itself. If too few validators can count that block, the team ends the schedule with `lignum terms change --schedule none --from-batch BATCH --replace`."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceForked
         expr: "lignum_condition{code=\"SourceForked\"} == 1"
         labels:
