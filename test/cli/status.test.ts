@@ -31,7 +31,7 @@ describe("lignum status", () => {
     const [me, other] = [state.node.account, `0x${"77".repeat(20)}`]
     const textWith = (facts, rules = {}) => {
       const all = { me, now: 60n, assignment: { order: [other, me], among: 2 }, bookings: [], misses: [], ...facts }
-      const leading = leadingOf({ leadTime: 1_440, updateBlocks: 8, ...rules }, all, 4)
+      const leading = leadingOf({ leadTime: 1_440, updateBlocks: 8, ...rules }, { ...all, idleFallback: 18_000 }, 4)
       return textOf({ ...state, settling: { ...state.settling, leading } }, 100_000, 120)
     }
     const bookings = [{ leader: other, deputy: null, lastBlock: 16 }, { leader: me, deputy: other, lastBlock: 24 }]

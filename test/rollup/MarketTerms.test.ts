@@ -104,6 +104,11 @@ describe("what follows from the highest base fee", () => {
     expect(sharingWarnings(await termsOf({ ...fields, market: { ...market, ...section } })).join()).toMatch(warning)
   })
 
+  it("warns if the proof for L1 takes a quarter of the lead", async () => {
+    const terms = await termsOf({ market: { ...market, ledRuns: true } })
+    expect([359_000, 420_000].map((time) => sharingWarnings(terms, time).join())).toEqual(["", expect.stringContaining("above 28 min")])
+  })
+
   it.each([
     [{}, /^$/],
     [{ ledRuns: true }, /^$/],

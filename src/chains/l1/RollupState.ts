@@ -254,7 +254,8 @@ const isOwnDeed = ({ own: { deeds } }: RollupState, { at }: L1Event): boolean =>
 const withoutSettledRuns = (state: RollupState, { at, submitter, to }: StateUpdated): RollupState => {
   const { bookings, misses = [], provers } = state
   if (bookings === undefined) return state
-  const missed = missesAfter(misses, bookings, { submitter, toNumber: to.number, at: at.timestamp })
+  const waitingSince = state.beyond[0]?.registeredAt
+  const missed = missesAfter(misses, bookings, { submitter, toNumber: to.number, at: at.timestamp, waitingSince })
   return { ...state, bookings: beyondTip(bookings, to.number), misses: missed.filter(({ prover }) => provers.includes(prover)) }
 }
 

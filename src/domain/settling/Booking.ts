@@ -21,7 +21,9 @@ export const Miss = Schema.Struct({
   runs: Schema.Int,
   /** The last block of the newest of them, and when that was settled. */
   lastBlock: Schema.Int,
-  at: Schema.BigIntFromString
+  at: Schema.BigIntFromString,
+  /** When L1 had registered the oldest checkpoint that waited then, if that is known. */
+  waitingSince: Schema.optional(Schema.BigIntFromString)
 }).annotate({ identifier: "MissedRuns" })
 export type Miss = typeof Miss.Type
 
@@ -29,6 +31,7 @@ export interface SettlingUpdate {
   readonly submitter: Address
   readonly toNumber: number
   readonly at: bigint
+  readonly waitingSince?: bigint | undefined
 }
 
 /**
@@ -39,31 +42,33 @@ export interface SettlingUpdate {
 export const missesAfter = (
   misses: ReadonlyArray<Miss>,
   line: ReadonlyArray<Booking>,
-  { at, submitter, toNumber }: SettlingUpdate
+  { submitter, toNumber, ...times }: SettlingUpdate
 ): ReadonlyArray<Miss> =>
   line.filter(({ lastBlock }) => lastBlock <= toNumber).reduce((before, { lastBlock, leader }) => {
     const others = before.filter(({ prover }) => prover !== leader)
     const runs = 1 + (before.find(({ prover }) => prover === leader)?.runs ?? 0)
-    return leader === submitter ? others : [...others, { prover: leader, runs, lastBlock, at }]
+    return leader === submitter ? others : [...others, { prover: leader, runs, lastBlock, ...times }]
   }, misses)
 
 /** The first and the longest rest, in lead times. */
 const rest = { first: 4, longest: 16 }
 
-/** The time until which a prover's node does not book. */
-export const restsUntil = ({ at, runs }: Miss, leadTime: number): bigint => {
-  return runs < 2 ? at : at + BigInt(leadTime * Math.min(rest.first * 2 ** (runs - 2), rest.longest))
+/** The time until which a prover's node does not book. After a long outage, runs are an open race, which any prover can lose. */
+export const restsUntil = ({ at, runs, waitingSince = at }: Miss, leadTime: number, idleFallback: number): bigint => {
+  const hadLead = at - waitingSince < idleFallback
+  return runs < 2 || !hadLead ? at : at + BigInt(leadTime * Math.min(rest.first * 2 ** (runs - 2), rest.longest))
 }
 
 export interface BookingFacts extends Rota {
   readonly me: Address
   readonly now: bigint
   readonly misses: ReadonlyArray<Miss>
+  readonly idleFallback: number
 }
 
 export const wantsBooking = ({ leadTime, rotates }: MarketRules, facts: BookingFacts): boolean => {
-  const { assignment, bookings, me, misses, now } = facts
+  const { assignment, bookings, idleFallback, me, misses, now } = facts
   if (!leadTime || rotates || !assignment.order.includes(me) || bookingBy(bookings, me) !== undefined) return false
   const miss = misses.find(({ prover }) => prover === me)
-  return miss === undefined || now >= restsUntil(miss, leadTime)
+  return miss === undefined || now >= restsUntil(miss, leadTime, idleFallback)
 }

@@ -1,7 +1,7 @@
 /**
  * What people see of led runs (ST-12): who leads next, who has missed a run, and where one prover stands.
  */
-import { Schema } from "effect"
+import { Schema, Struct } from "effect"
 import { Booking, bookingBy, endOfRun } from "../contracts/Bookings.ts"
 import { leadersOf, type Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
@@ -9,7 +9,7 @@ import type { Address } from "../Hash.ts"
 import { type BookingFacts, Miss, restsUntil } from "./Booking.ts"
 
 /** Times are L1's, in milliseconds since 1970. */
-export const MissedRun = Schema.Struct({ ...Miss.fields, at: Schema.Finite }).annotate({ identifier: "MissedRun" })
+export const MissedRun = Schema.Struct({ ...Struct.omit(Miss.fields, ["waitingSince"]), at: Schema.Finite }).annotate({ identifier: "MissedRun" })
 export type MissedRun = typeof MissedRun.Type
 
 export const Leading = Schema.Struct({
@@ -28,7 +28,7 @@ export type Leading = typeof Leading.Type
 
 const milliseconds = (seconds: bigint): number => 1_000 * Number(seconds)
 
-export const missedRunOf = (miss: Miss): MissedRun => ({ ...miss, at: milliseconds(miss.at) })
+export const missedRunOf = ({ at, lastBlock, prover, runs }: Miss): MissedRun => ({ prover, runs, lastBlock, at: milliseconds(at) })
 
 /** The first unsettled run that has a leader. Provers that have left do not count. */
 export const nextLed = (rules: MarketRules, rota: Rota, tip: number): Booking | null => {
@@ -48,7 +48,7 @@ export const leadingOf = (rules: MarketRules, facts: BookingFacts, tip: number):
   const missed = misses.filter(({ prover }) => isRegistered(prover))
   const own = isRegistered(me) ? bookingBy(bookings, me) : undefined
   const miss = missed.find(({ prover }) => prover === me)
-  const restEnd = miss === undefined || own !== undefined ? now : restsUntil(miss, rules.leadTime)
+  const restEnd = miss === undefined || own !== undefined ? now : restsUntil(miss, rules.leadTime, facts.idleFallback)
   return {
     next: nextLed(rules, facts, tip),
     rotates: rules.rotates === true,

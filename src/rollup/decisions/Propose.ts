@@ -117,7 +117,7 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   if (fixed.length > 0)
     return yield* refuse(`on L1, ${fixed.join("; ")}. No upgrade can change that, so undo it in ${files.config}`)
   const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(files.config), deployment), () => [])
-  const warnings = [...leadWarnings(rollup.file), ...yield* scheduleWarnings(rollup, changes)]
+  const warnings = [...leadWarnings(rollup.file, rollup.speed.encodeTime), ...yield* scheduleWarnings(rollup, changes)]
   for (const warning of warnings) yield* Effect.logWarning(warning)
   return rollup
 })

@@ -51,8 +51,12 @@ export function* summariseRefunds(
 /** In seconds. A deputy's update must get into one of the next two blocks of L1. */
 const leastDeputyTime = 30
 
-/** Why led runs would not work well (ST-12). Each run needs an update of its own. */
-export function* leadWarnings({ blockTime, checkpointInterval, parameters }: RollupTerms): Generator<string> {
+/**
+ * Why led runs would not work well (ST-12). Each run needs an update of its own.
+ *
+ * @param encodeTime of the proof for L1, in milliseconds
+ */
+export function* leadWarnings({ blockTime, checkpointInterval, parameters }: RollupTerms, encodeTime: number = 0): Generator<string> {
   const { leadTime = 0, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
   if (leadTime === 0) return
   const run = updateBlocks * Duration.toSeconds(blockTime)
@@ -74,6 +78,10 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
   if (leadTime >= parameters.targetLag) {
     yield "a leader earns the age bonus by waiting: keep `market.leadTime` below `parameters.targetLag`"
   }
+  if (encodeTime >= 1_000 * backlogLeadOf(rulesOf(parameters))) {
+    yield "a leader after a late one has too little time for the proof for L1, and loses its run: " +
+      `raise \`market.leadTime\` above ${inMinutes(4 * encodeTime / 1_000)}`
+  }
   const deputyTime = deputyTimeOf(parameters)
   if (deputyTime < leastDeputyTime) {
     const cure = leadTime < 8 * leastDeputyTime
@@ -86,6 +94,6 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
 const assignedWarning = "`market.assignedBlocks` does not protect honest provers: beside one that withholds its " +
   "proofs, they earn less than in the open race. A new rollup should use `market.ledRuns` instead"
 
-export const sharingWarnings = (terms: RollupTerms): ReadonlyArray<string> => {
-  return terms.market?.assignedBlocks ? [assignedWarning] : [...leadWarnings(terms)]
+export const sharingWarnings = (terms: RollupTerms, encodeTime?: number): ReadonlyArray<string> => {
+  return terms.market?.assignedBlocks ? [assignedWarning] : [...leadWarnings(terms, encodeTime)]
 }

@@ -139,7 +139,7 @@ export const showPreview = (
       ...file.source?.closeOnPause === false ? yield* cutWarnings(rollup) : [],
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
       ...baseFee === undefined ? [] : marketWarnings(file, baseFee),
-      ...sharingWarnings(file),
+      ...sharingWarnings(file, rollup.speed.encodeTime),
       ...governance.warnings,
       ...refunds.flatMap(({ warning }) => warning ?? [])
     ]

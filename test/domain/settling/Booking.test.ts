@@ -8,7 +8,7 @@ const [me, bob, carol] = [1, 2, 3].map(prover)
 const rules = { ...noMarketRules, updateBlocks: 8, leadTime: 100 }
 const booked = (leader, lastBlock) => ({ leader, deputy: null, lastBlock })
 const missed = (runs) => [{ prover: me, runs, lastBlock: 8, at: 1_000n }]
-const usual = { me, now: 1_000n, assignment: { order: [bob, me], among: 2 }, bookings: [booked(bob, 16)], misses: [] }
+const usual = { me, now: 1_000n, idleFallback: 900, assignment: { order: [bob, me], among: 2 }, bookings: [booked(bob, 16)], misses: [] }
 
 it.each([
   ["is registered", {}, true],
@@ -24,6 +24,14 @@ it("OC-7: a node books nothing in an open race, or while runs rotate", () => {
 it.each([[2, 400n], [3, 800n], [4, 1_600n], [2_000, 1_600n]])("OC-7: after %i misses in a row, a node rests for %i s", (runs, rest) => {
   const books = (waited) => wantsBooking(rules, { ...usual, misses: missed(runs), now: 1_000n + waited })
   expect([books(rest - 1n), books(rest)]).toEqual([false, true])
+})
+
+it("OC-7: a node does not rest after a run that had waited until it was an open race", () => {
+  const books = (waitingSince) => {
+    const misses = missesAfter(missed(1), [booked(me, 16)], { submitter: bob, toNumber: 16, at: 1_000n, waitingSince })
+    return wantsBooking(rules, { ...usual, misses })
+  }
+  expect([books(101n), books(100n)]).toEqual([false, true])
 })
 
 it("OC-7: a miss counts when another account ends the run, and a settled run ends the count", () => {

@@ -28,6 +28,12 @@ describe("bookings", () => {
     expect(honest.longestWait / 60).toBeLessThan(30)
   })
 
+  it.each(["replaces", "baits"])("%s copes with blocks that come more slowly than L1's", async (player) => {
+    const rare = withRelay(settingOf(10, {}, { market, blockTime: "40 seconds" }, builtInSystems.ultrahonk))
+    const { honest } = await Effect.runPromise(seatIn(rare, { hours: 3, baseFee: 10, others: [provers(rare, 1, { player })] }))
+    expect(honest.updates).toBeGreaterThan(2)
+  })
+
   it("a node rests after two misses, and a player that only books does not", async () => {
     // Its updates are too small to end a run in time.
     const settling = { ...provers(setting, 1).settling, maxBlocks: 1, maxFeePerGas: 10n ** 11n, patience: Duration.hours(1) }

@@ -53,7 +53,7 @@ export class Attendance {
     const hasRun = second === slot && !group.isAway(0)
     // A node that has missed a run learns so only from the block with the update.
     if (!(prover.canSend || hasRun) || tip.updatedAt === now) return
-    const facts = { assignment, bookings, me, now, misses: group.player.neverRests ? [] : misses }
+    const facts = { assignment, bookings, me, now, misses: group.player.neverRests ? [] : misses, idleFallback: parameters.idleFallback }
     if (!wantsBooking(rulesOf(parameters), facts)) return
     if (prover.isDecoy && this.#deputyFor(prover) !== group.accounts[0]!.address) return
     const transaction: Weight = { kind: "book", gas: modelGas({ kind: "book", prover: me }), worth: null }

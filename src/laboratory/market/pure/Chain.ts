@@ -226,13 +226,14 @@ export class Chain {
 
   /** Takes the state after a call. */
   #follow(event: Event, state: State): void {
-    const { office, provers } = this.state
+    const { office, provers, tip } = this.state
     this.state = state
     if (event._tag === "SubmitUpdate") {
       const { leaves, submitter } = event.update
       const toNumber = state.tip.number
       this.#books.settledBy(submitter, this.rota.bookings, toNumber, leaves.map(({ prover }) => prover))
-      this.misses = missesAfter(this.misses, this.rota.bookings, { submitter, toNumber, at: event.at })
+      const waitingSince = this.checkpointOf(tip.number + 1)?.registeredAt
+      this.misses = missesAfter(this.misses, this.rota.bookings, { submitter, toNumber, at: event.at, waitingSince })
     }
     if (provers !== state.provers || office.bookings !== state.office.bookings) this.rota = rotaIn(state)
   }

@@ -57,7 +57,7 @@ export class LedNode implements Proofs {
   get holdsBack(): boolean {
     const { second, state: { tip } } = this.#world.chain
     if (this.#drags(tip.number + 1)) return second < this.#aloneUntil - slot
-    if (!this.#player.baits || !this.#leads(tip.number + 1)) return false
+    if (!this.#player.baits || !this.#leads(tip.number + 1) || tip.number >= this.#world.ledger.head) return false
     return 1_000 * second < this.#leaders.endsAt(this.#workOf(tip.number + 1))
   }
 
@@ -208,6 +208,7 @@ export class LedNode implements Proofs {
 
   /** The finished proof that the prover would settle. */
   #choose(number: number): BlockProof | undefined {
+    if (number > this.#world.ledger.head) return undefined
     const [{ chain: { second }, market }, own] = [this.#world, this.#made.get(number)]
     if (own !== undefined && own.doneAt <= second) return own
     if (this.#replaces(number) || (this.#player.takes === "late" && !this.#leads(number))) return undefined

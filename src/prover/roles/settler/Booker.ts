@@ -24,9 +24,10 @@ const pauseAfterRefusal = Duration.seconds(30)
 const dueBooking = Effect.fnUntraced(function*(configured: ProtocolParameters, seen: Rollup) {
   const { block, misses = [], predecessors, switchedOff, tip } = seen
   const l1 = yield* L1
-  const rules = rulesOf(yield* parametersInOffice(l1, seen, configured))
+  const parameters = yield* parametersInOffice(l1, seen, configured)
+  const rules = rulesOf(parameters)
   const canProve = !(yield* IsPaused) && !switchedOff.includes(systemIdOf(l1, (yield* ProofSystem).id))
-  const facts = { ...rotaOf(seen), me: l1.account, now: block.timestamp, misses }
+  const facts = { ...rotaOf(seen), me: l1.account, now: block.timestamp, misses, idleFallback: parameters.idleFallback }
   if (!canProve || !wantsBooking(rules, facts)) return undefined
   return `${l1.registry}/${predecessors}/${endOfRun(tip.number + 1, rules.updateBlocks)}`
 })

@@ -188,9 +188,9 @@ const showLeading = Effect.fnUntraced(function*({ me, parameters }: SettlingPoli
   const { changes } = yield* RollupView
   yield* changes.pipe(
     Stream.mapEffect(Effect.fnUntraced(function*(seen) {
-      const rules = rulesOf(yield* parametersInOffice(l1, seen, parameters))
-      const facts = { ...rotaOf(seen), me, now: seen.block.timestamp, misses: seen.misses ?? [] }
-      return leadingOf(rules, facts, seen.tip.number)
+      const inOffice = yield* parametersInOffice(l1, seen, parameters)
+      const facts = { ...rotaOf(seen), me, now: seen.block.timestamp, misses: seen.misses ?? [], idleFallback: inOffice.idleFallback }
+      return leadingOf(rulesOf(inOffice), facts, seen.tip.number)
     })),
     Stream.dropWhile((leading) => leading === undefined),
     Stream.changes,
