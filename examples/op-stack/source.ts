@@ -10,7 +10,7 @@ import { parseLargeJson } from "../../src/rollup/sources/LargeJson.ts"
 import { Bytes, frames } from "./encoding.ts"
 import { L1 } from "./l1.ts"
 import { type Call, OpChain, Pruned } from "./opChain.ts"
-import { usageOf } from "./usage.ts"
+import { countingIn, type CountUsage } from "./usage.ts"
 import { Witnesses } from "./witness.ts"
 
 const Request = Schema.fromJsonString(Schema.Union([
@@ -37,7 +37,7 @@ const connect = (name: string, url: string): Call => async (result, method, ...p
   throw new Error(`${name} refuses ${method}: ${reply.error.message}`, { cause: reply.error.message })
 }
 
-const answer = async (chain: OpChain, witnesses: Witnesses | undefined, line: string): Promise<Schema.JsonObject> => {
+const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf: CountUsage, line: string): Promise<Schema.JsonObject> => {
   const asked = Schema.decodeSync(Request)(line)
   switch (asked.request) {
     case "final": {
@@ -49,7 +49,7 @@ const answer = async (chain: OpChain, witnesses: Witnesses | undefined, line: st
     case "block":
       return chain.block(asked.height)
     case "usage":
-      return { usage: await usageOf(execution, witnesses, { ...asked, ...await chain.executed(asked.height) }) }
+      return { usage: await usageOf({ ...asked, ...await chain.executed(asked.height) }) }
     case "witness": {
       if (witnesses === undefined) return { file: false }
       const { inbox } = await chain.block(asked.to)
@@ -69,7 +69,8 @@ if (urls.length < 2 || urls.length > 3 || !urls.every((url) => /^https?:\/\//.te
 const execution = connect("the execution node", urls[0]!)
 const chain = new OpChain(execution, connect("op-node", urls[1]!))
 const witnesses = urls[2] === undefined ? undefined : new Witnesses(execution, new L1(connect("L1's node", urls[2])))
+const usageOf = countingIn(execution, witnesses)
 const refusal = (error: Error): Schema.JsonObject => ({ error: error.message, pruned: error instanceof Pruned })
 for await (const line of createInterface({ input: process.stdin })) {
-  console.log(JSON.stringify(await answer(chain, witnesses, line).catch(refusal)))
+  console.log(JSON.stringify(await answer(chain, witnesses, usageOf, line).catch(refusal)))
 }

@@ -3,7 +3,7 @@
  */
 import { Effect, Record } from "effect"
 import type { Hex } from "viem"
-import { evmUsage } from "../../src/rollup/sources/EvmUsage.ts"
+import { usageCounter } from "../../src/rollup/sources/EvmUsage.ts"
 import type { Call as NodeCall } from "../../src/rollup/sources/JsonRpc.ts"
 import { down, faultOfNode } from "../../src/rollup/sources/Source.ts"
 import { type Call, Pruned } from "./opChain.ts"
@@ -22,17 +22,18 @@ interface Asked {
   readonly counters: ReadonlyArray<string>
 }
 
+export type CountUsage = (asked: Asked) => Promise<Readonly<Record<string, string>>>
+
 /** @param witnesses undefined without a node of L1. The receipts are then not counted */
-export const usageOf = async (
-  execution: Call,
-  witnesses: Witnesses | undefined,
-  { counters, gasUsed, hash, height }: Asked
-): Promise<Readonly<Record<string, string>>> => {
-  const counting = evmUsage(asEffect(execution), { hash: hash as Hex, gas: BigInt(gasUsed) }, counters)
-  const usage = await Effect.runPromise(Effect.mapError(counting, ({ code, reason }) => {
-    return code === "SourcePruned" ? new Pruned(reason) : new Error(reason)
-  }))
-  const counted = Record.map(usage, String)
-  if (witnesses === undefined || !counters.includes("L1_RECEIPT_KIB")) return counted
-  return { ...counted, L1_RECEIPT_KIB: String(Math.floor(await witnesses.l1BytesOf(height) / 1_024)) }
+export const countingIn = (execution: Call, witnesses: Witnesses | undefined): CountUsage => {
+  const count = usageCounter(asEffect(execution))
+  return async ({ counters, gasUsed, hash, height }) => {
+    const counting = count({ hash: hash as Hex, gas: BigInt(gasUsed) }, counters)
+    const usage = await Effect.runPromise(Effect.mapError(counting, ({ code, reason }) => {
+      return code === "SourcePruned" ? new Pruned(reason) : new Error(reason)
+    }))
+    const counted = Record.map(usage, String)
+    if (witnesses === undefined || !counters.includes("L1_RECEIPT_KIB")) return counted
+    return { ...counted, L1_RECEIPT_KIB: String(Math.floor(await witnesses.l1BytesOf(height) / 1_024)) }
+  }
 }

@@ -22,6 +22,7 @@ import { likelyMistakes } from "../rollup/config/Mistakes.ts"
 import { decodeDraft, readValidatorFile } from "../rollup/config/readRollupFile.ts"
 import type { RollupFile } from "../rollup/config/RollupFile.ts"
 import { reviewSource, sourceWarnings } from "../rollup/deploy/SourceReview.ts"
+import { faultOfEvmSchedule } from "../rollup/sources/CallCounter.ts"
 import { openSource } from "../rollup/sources/openSource.ts"
 import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
@@ -108,9 +109,11 @@ const expectKeys = Effect.fnUntraced(function*(folder: string): Step<void> {
 })
 
 /** The fields of `source` that follow from the key folder. */
-const sourceOfKeys = Effect.fnUntraced(function*(folder: string): Step<Pick<SourceSection, "schedule" | "witnesses">> {
+const sourceOfKeys = Effect.fnUntraced(function*(folder: string, { kind }: { readonly kind?: string }): Step<Pick<SourceSection, "schedule" | "witnesses">> {
   const readsNone = yield* Effect.match(readCommandManifest(folder), { onSuccess: ({ witnesses }) => witnesses === false, onFailure: () => false })
   const schedule = (yield* readScheduleFile(folder))?.surcharges
+  const fault = kind === "evm" && schedule !== undefined ? faultOfEvmSchedule(schedule) : undefined
+  if (fault !== undefined) return yield* new InitStopped({ reason: `correct ${folder}/schedule.json, because ${fault}` })
   return { ...readsNone && { witnesses: false }, ...schedule && { schedule } }
 })
 
@@ -119,6 +122,7 @@ const withoutSchedule = "rollup.json has no schedule, because validators with su
 
 const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, chainId: number): Step<{ source: object }> {
   const from = (path: string): string => relative(dirname(resolve(given.config)), resolve(path)) || "."
+  const source = yield* chooseSource(answers.source, given.finality)
   const isFromVariable = given.l1 === undefined && (yield* l1Variable) !== undefined
   const verifierGas = yield* decodeConfiguration(Schema.Natural, "--verifier-gas")(answers["verifier-gas"])
   const json = {
@@ -129,7 +133,7 @@ const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, c
       keyFile: from(given.keyFile),
       ...given.passwordFile !== undefined && { passwordFile: from(given.passwordFile) }
     },
-    source: { ...yield* chooseSource(answers.source, given.finality), ...yield* sourceOfKeys(answers.keys) },
+    source: { ...source, ...yield* sourceOfKeys(answers.keys, source) },
     validators: given.validators.map(from),
     ...answers.governor !== "" && { governor: answers.governor },
     proofSystems: [{ keys: from(answers.keys) }],

@@ -35,7 +35,7 @@ const proving: Nouns = {
     load: async () => (await import("./doctor.ts")).doctor
   },
   price: {
-    description: "Measure a proof, and derive the lowest price that pays for it",
+    description: "Say whether proving pays, with a day's expected profit",
     load: async () => (await import("./price.ts")).price
   },
   register: {

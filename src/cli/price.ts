@@ -6,6 +6,7 @@ import { Command, Flag } from "effect/cli"
 import { BlockNumber } from "../domain/Amount.ts"
 import { unitOf } from "../domain/BatchWords.ts"
 import { rulesOf } from "../domain/contracts/MarketRules.ts"
+import { withTipLimit } from "../domain/outbox/GasPolicy.ts"
 import { outlookOf, type OutlookOptions, paceOf, updateCostOf } from "../domain/planning/Outlook.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
@@ -17,7 +18,7 @@ import { marketOf } from "../chains/l1/account/L1Account.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { accountOf } from "../chains/l1/account/Signer.ts"
 import { readL1, withL1Client } from "../chains/l1/L1Client.ts"
-import { activeStateUpdate, proverGetters, readOne, stateUpdateGetters } from "../chains/l1/contracts/Getters.ts"
+import { proverGetters, readOne, registryGetters } from "../chains/l1/contracts/Getters.ts"
 import { configuration, fileOf, readConfiguration } from "./configuration.ts"
 import { explainEmptyBlocks } from "./emptyBlocks.ts"
 import { json, print } from "./output.ts"
@@ -40,22 +41,22 @@ const noBlock = new ConfigurationUnusable({
 /** An operator may ask before it has a key. It then counts as a further prover. */
 const readMarket = Effect.fnUntraced(function*({ l1 }: NodeConfig, { deployment }: RollupContracts) {
   const own = l1.prover?.account ?? Option.getOrUndefined(yield* Effect.option(accountOf(l1)))
-  return yield* readL1("reading the rollup's provers and its proven tip", async (client) => {
-    const { tip } = stateUpdateGetters(await activeStateUpdate(client, deployment))
+  return yield* readL1("reading the rollup's provers and its newest checkpoint", async (client) => {
     const { count, isRegistered } = proverGetters(deployment)
     const isAmongThem = own !== undefined && await readOne(client, "latest", isRegistered(own))
+    const { headId, record } = registryGetters(deployment)
     return {
-      tip: (await readOne(client, "latest", tip)).number,
+      newest: (await readOne(client, "latest", record(await readOne(client, "latest", headId)))).number,
       otherProvers: await readOne(client, "latest", count) - Number(isAmongThem),
       gasPrice: await marketOf(client)
     }
   })
 })
 
-const newestHeaders = Effect.fnUntraced(function*(tip: number) {
+const newestHeaders = Effect.fnUntraced(function*(newest: number) {
   const ledger = yield* LedgerSource
   const oldest = (yield* ledger.genesis).number + 1
-  const last = Math.max(oldest, tip)
+  const last = Math.max(oldest, newest)
   const first = Math.max(oldest, last - sampled + 1)
   return yield* Stream.runCollect(Stream.take(ledger.blocks(BlockNumber.make(first)), last - first + 1))
 }, Effect.timeoutOrElse({ duration: "2 minutes", orElse: () => Effect.fail(noBlock) }))
@@ -84,7 +85,7 @@ export const price = Command.make(
     const contracts = yield* contractsIn(node)
     const market = yield* withL1Client(readMarket(node, contracts), contracts)
     const { headers, mergeWork, ...speed } = yield* Effect.gen(function*() {
-      const headers = yield* newestHeaders(market.tip)
+      const headers = yield* newestHeaders(market.newest)
       const options = { ...statedSpeed, isService: statedCosts.costPerHour === undefined, isQuiet: json }
       return { headers, ...yield* findSpeed(node, contracts.deployment, headers, options) }
     }).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)), Effect.provideContext(yield* witnessFilesFrom({ ledger: node.ledger }, fetchOnce)))
@@ -99,7 +100,7 @@ export const price = Command.make(
       pay: { shares: parameters.shares, mergeWork, bonus: parameters, minPot: parameters.market?.minPot },
       otherProvers: otherProvers ?? market.otherProvers,
       hasLedRuns: Boolean(rulesOf(parameters).leadTime),
-      update: updateCostOf(rollup, settling, blockTime, market.gasPrice)
+      update: updateCostOf(rollup, settling, blockTime, withTipLimit(market.gasPrice, settling.maxPriorityFeePerGas, settling.minPriorityFeePerGas))
     }
     const outlook = outlookOf(facts)
     const { reservationPrice } = outlook

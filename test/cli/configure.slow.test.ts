@@ -93,7 +93,7 @@ it.live("it takes the key folder's schedule if the node counts, and proposes a r
     const schedule = { surcharges: { KZG: 40 }, costliest: { gas: 45, proverGas: 3 } }
     addSchedule(`${folder}/keys`, schedule)
     const unable = yield* configure(undefined, " --reserve-days 30")
-    expect(unable.stderr).toMatch(/traffic +100 gas[^]*30 days of fees[^]*lacks "usage": true[^]*WARN rollup.json has no schedule/)
+    expect(unable.stderr).toMatch(/traffic +100 gas[^]*31 days of fees[^]*lacks "usage": true[^]*WARN rollup.json has no schedule/)
     expect(unable.json.source).toEqual({ kind: "command" })
 
     const { json, stderr } = yield* configure({ KZG: 5 })
@@ -102,7 +102,7 @@ it.live("it takes the key folder's schedule if the node counts, and proposes a r
       reserve: expect.stringMatching(/ ETH$/),
       parameters: { bonusRamp: "60 minutes", signalStep: 1.6 }
     })
-    expect(stderr).toMatch(/traffic +300 gas[^]*costliest block .* 30 million gas at 45 times[^]*highest price +80 gwei[^]*3 days of fees/)
+    expect(stderr).toMatch(/traffic +300 gas[^]*costliest block .* 30 million gas at 45 times[^]*highest price +80 gwei[^]*3.1 days of fees/)
 
     const deploy = run(`deploy --config ${folder}/rollup.json --source ${source} --dry-run`)
     rmSync(`${folder}/keys/schedule.json`)
@@ -118,6 +118,9 @@ it.live("it gives each advice about the node once, and none about witnesses if t
     const configure = run(`${command} --price 1gwei --l1 ${l1} --source ${chain}`)
     expect((yield* configure).stderr.match(/sync a second one/g)).toHaveLength(1)
     rmSync(`${folder}/rollup.json`)
+    addSchedule(`${folder}/keys`, { surcharges: { SHA_256: 2 } })
+    expect((yield* configure).stderr).toMatch(/correct .*schedule.json, because the source evm has no counter SHA_256/)
+    rmSync(`${folder}/keys/schedule.json`)
     writeStandIn(`${folder}/keys`, { manifest: { witnesses: false } })
     expect((yield* configure).stderr).not.toContain("witnesses")
     expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8")).source).toEqual({ kind: "evm", witnesses: false })

@@ -8,7 +8,7 @@
  * Batches also wait while provers hold their updates back to vote (FM-7), one epoch for each raise. With larger steps,
  * three raises give four times the price, where the default takes seven.
  *
- * Example: a batch pays 0.0004 ETH, and there are 2,400 a day. The bonus grows to 0.0028 ETH, and the reserve gets
+ * Example: each of a day's 2,400 batches is full, and pays 0.0004 ETH. The bonus grows to 0.0028 ETH, and the reserve gets
  * 2.9 ETH. That is enough for the batches of ten hours at the cap.
  */
 import { max, min } from "effect/BigInt"
@@ -37,16 +37,24 @@ export const roundedUp = (wei: bigint): bigint => {
   return (wei + unit - 1n) / unit * unit
 }
 
-/** @param dailyPots what the batches of a day pay at the floor */
+/** Pay is in wei, at the floor. */
+export interface RiseFacts {
+  readonly fullPot: bigint
+  readonly dailyPots: bigint
+  readonly updateBatches: number
+}
+
+/** One full batch can block all others, however quiet the chain is. So the cap is for that, and the reserve bears a whole update at it. */
 export const riseTerms = (
   { fallbackBounty, signalMax }: Pick<ProtocolParameters, "fallbackBounty" | "signalMax">,
-  { batchesADay, dailyPots }: { readonly batchesADay: number; readonly dailyPots: bigint },
+  { dailyPots, fullPot, updateBatches }: RiseFacts,
   days: number
 ): RiseTerms => {
-  const pot = dailyPots / BigInt(Math.max(Math.round(batchesADay), 1))
+  const bonusCap = min(roundedUp(fullPot * (BigInt(signalMax) - signalOne) / signalOne), highestCap)
+  const ofDays = dailyPots * BigInt(Math.round(1_000 * days)) / 1_000n
   return {
-    reserve: max(roundedUp(dailyPots * BigInt(Math.round(1_000 * days)) / 1_000n), fallbackBounty),
-    bonusCap: min(roundedUp(pot * (BigInt(signalMax) - signalOne) / signalOne), highestCap),
+    reserve: roundedUp(max(ofDays, fallbackBounty + bonusCap * BigInt(updateBatches))),
+    bonusCap,
     bonusRamp: 3_600,
     signalStep: 1_600_000
   }

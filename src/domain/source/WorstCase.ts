@@ -35,17 +35,19 @@ export interface WorstTerms {
   /** The L2's limit of a block's execution gas. */
   readonly gasLimit: number
   readonly blockGas: number
+  /** The `blockGas` of the deployment. Nodes know no later one, so their time limits are for this. */
+  readonly firstBlockGas: number
   readonly hasSchedule: boolean
 }
 
-export const worstCase = (speed: ProofSpeed, { blockGas, gasLimit, hasSchedule }: WorstTerms): WorstCase => {
+export const worstCase = (speed: ProofSpeed, { blockGas, firstBlockGas, gasLimit, hasSchedule }: WorstTerms): WorstCase => {
   const { costliest, timeLimit } = speed
   const ofGas = costliest?.gas ?? assumedCostliestGas
   const ofProverGas = hasSchedule && costliest !== undefined ? Math.min(costliest.proverGas, ofGas) : ofGas
   /** Of all batches with that work, the one with the least prover gas has the shortest limit. */
   const proofOf = (work: number): WorstProof => {
     const time = provingTime(speed, work)
-    const limit = timeLimit && timeLimit * limitFactor(work / ofProverGas, blockGas)
+    const limit = timeLimit && timeLimit * limitFactor(work / ofProverGas, firstBlockGas)
     return { time, attempt: limit && attemptsFor(time, limit) }
   }
   const block = gasLimit * ofGas

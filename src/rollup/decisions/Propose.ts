@@ -7,6 +7,7 @@ import { writeJoinFile } from "../../chains/JoinFile.ts"
 import { payerOf } from "../../chains/l1/account/Registration.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { activeStateUpdate, readOne, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
 import { verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
@@ -105,6 +106,18 @@ const checkpointFrom = Effect.fnUntraced(
   }
 )
 
+/** Refuses a new program that could not prove the unsettled batches with a surcharge. */
+const checkSurcharges = Effect.fnUntraced(function*({ config, deployment }: WithConfig, rollup: Deployable): L1Step<void> {
+  const installed = Object.values(deployment.proofSystems).map(({ verifyingKeys }) => verifyingKeys)
+  if (rollup.file.source === undefined || rollup.options.verifiers.every(({ verifyingKeys }) => installed.includes(verifyingKeys))) return
+  const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(config), deployment), () => [])
+  const tip = yield* readL1("reading the last settled batch", async (client) => {
+    return readOne(client, "latest", stateUpdateGetters(await activeStateUpdate(client, deployment)).tip)
+  })
+  const [problem] = yield* scheduleWarnings(rollup, changes, tip.number + 1)
+  if (problem !== undefined) return yield* refuse(problem)
+})
+
 /** Refuses changes of `rollup.json` that the successor cannot bring about, before any gas is spent. */
 const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Deployable): L1Step<Deployable> {
   const { deployment } = files
@@ -116,9 +129,8 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const fixed = differences === undefined ? [] : fixedAmong(differences)
   if (fixed.length > 0)
     return yield* refuse(`on L1, ${fixed.join("; ")}. No upgrade can change that, so undo it in ${files.config}`)
-  const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(files.config), deployment), () => [])
-  const warnings = [...leadWarnings(rollup.file, rollup.speed.encodeTime), ...yield* scheduleWarnings(rollup, changes)]
-  for (const warning of warnings) yield* Effect.logWarning(warning)
+  yield* checkSurcharges(files, rollup)
+  for (const warning of leadWarnings(rollup.file, rollup.speed.encodeTime)) yield* Effect.logWarning(warning)
   return rollup
 })
 

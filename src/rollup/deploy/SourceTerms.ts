@@ -40,13 +40,19 @@ export const changedTerms = (before: Record<string, string>, now: Record<string,
     (now[name] ?? value) === value ? [] : [`\`${name}\` was ${value}, and is ${now[name]}`]
   )
 
-/** Finds key folders whose program would refuse the surcharges of the newest terms. */
+/**
+ * Finds key folders whose program would refuse a surcharge.
+ *
+ * @param from the first batch that it must prove. Default: one of the newest terms
+ */
 export const scheduleWarnings = (
   { at, file }: Pick<ConfiguredRollup, "at" | "file">,
-  changes: TermChanges
+  changes: TermChanges,
+  from: number = Infinity
 ): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> => {
-  if ((changes.at(-1) ?? file.source)?.schedule === undefined) return Effect.succeed([])
-  const cure = "Name a key folder with a schedule, or do without one, as docs/rollup/costly-blocks.md describes"
+  const terms = [changes.findLast(({ fromBatch }) => fromBatch <= from) ?? file.source, ...changes.filter(({ fromBatch }) => fromBatch > from)]
+  if (terms.every((each) => each?.schedule === undefined)) return Effect.succeed([])
+  const cure = "Name a key folder with a schedule, or first end the schedule and let its batches settle, as docs/rollup/costly-blocks.md describes"
   return Effect.match(findUnscheduled(file.proofSystems.map(({ keys }) => at(keys))), {
     onSuccess: (problem) => problem === undefined ? [] : [`the rollup's terms have a schedule, but ${problem}. ${cure}`],
     onFailure: ({ message }) => [message]

@@ -29,6 +29,8 @@ export interface Plan {
   readonly account: Pick<RollupFile["l1"], "dailyBudget" | "dailyPayments">
   readonly hasSource: boolean
   readonly schedule?: GasSchedule | undefined
+  /** That of the deployment, if the terms have changed. */
+  readonly firstBlockGas?: number
   /** Undefined unless the traffic of a source is known. The forecast then counts half-full blocks. */
   readonly workload: Workload | undefined
   readonly gasPrice: GasMarket
@@ -49,7 +51,7 @@ export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
   if (change === undefined) return plan
   const { blockGas, blockTime, floor, schedule } = change
   const price = { ...plan.terms.price, floor: ProverPrice.make(floor) }
-  return { ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
+  return { firstBlockGas: plan.terms.blockGas, ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
 }
 
 export const loadOf = ({ terms, workload }: Plan): DailyLoad => {
@@ -82,7 +84,8 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
   const assumed = { costTerms: costTermsOf(plan), gasPrice, load: loadOf(plan), isMeasured: sizing !== undefined }
   const costs = costFacts({ ...assumed, cost, hasSource, inSpike })
   const waits = [...sizing?.facts ?? [], ...absenceFacts(terms.parameters, sizing?.usual.wait)]
-  const worst = workload && reviewWorstCase(workload, terms.blockGas, plan.schedule !== undefined)
+  const { firstBlockGas = terms.blockGas, schedule } = plan
+  const worst = workload && reviewWorstCase(workload, { blockGas: terms.blockGas, firstBlockGas, hasSchedule: schedule !== undefined })
   return {
     cost,
     sizing,

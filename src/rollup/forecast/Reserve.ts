@@ -11,7 +11,7 @@ import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
 import { reserveOf, type RollupTerms } from "../config/RollupTerms.ts"
-import { costOf, loadOf, type Plan } from "./Forecast.ts"
+import { costOf, type Plan } from "./Forecast.ts"
 
 const dailyPotsOf = (plan: Plan): bigint => {
   const { proverFees, topUps } = costOf(plan)
@@ -20,7 +20,9 @@ const dailyPotsOf = (plan: Plan): bigint => {
 
 /** @param days of fees that the reserve should hold */
 export const proposeRise = (plan: Plan, days: number): RiseTerms => {
-  return riseTerms(plan.terms.parameters, { batchesADay: loadOf(plan).blocks, dailyPots: dailyPotsOf(plan) }, days)
+  const { blockGas, parameters, price, settling } = plan.terms
+  const facts = { fullPot: price.floor * BigInt(blockGas), dailyPots: dailyPotsOf(plan), updateBatches: settling.blocksPerUpdate }
+  return riseTerms(parameters, facts, days)
 }
 
 export const withRise = <Terms extends RollupTerms>(terms: Terms, { bonusCap, reserve, ...rest }: RiseTerms): Terms => ({

@@ -3,7 +3,7 @@
  */
 import { gasText } from "../../domain/Gas.ts"
 import type { Workload } from "../../domain/source/Sizing.ts"
-import { assumedCostliestGas, worstCase, type WorstProof } from "../../domain/source/WorstCase.ts"
+import { assumedCostliestGas, worstCase, type WorstProof, type WorstTerms } from "../../domain/source/WorstCase.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
 
@@ -19,10 +19,11 @@ const limitText = ({ attempt }: WorstProof): string => {
 }
 
 /** Says nothing if the L2's gas limit is unknown. */
-export const reviewWorstCase = ({ speed, traffic }: Workload, blockGas: number, hasSchedule: boolean): WorstReview => {
+export const reviewWorstCase = ({ speed, traffic }: Workload, terms: Omit<WorstTerms, "gasLimit">): WorstReview => {
   const { gasLimit } = traffic
+  const { hasSchedule } = terms
   if (gasLimit === undefined) return { facts: [], warnings: [] }
-  const { batch, block } = worstCase(speed, { blockGas, gasLimit, hasSchedule })
+  const { batch, block } = worstCase(speed, { ...terms, gasLimit })
   const multiple = speed.costliest === undefined ? `an assumed ${assumedCostliestGas}` : Math.round(speed.costliest.gas)
   const work = `${gasText(gasLimit)} at ${multiple} times the usual work`
   const schedule = hasSchedule ? "with work that the schedule does not count" : "because no schedule counts costly work"

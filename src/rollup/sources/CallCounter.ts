@@ -10,6 +10,7 @@
  */
 import { Record } from "effect"
 import { toHex } from "viem/utils"
+import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 
 /** By their names in EIP-7910. Each counts the gas that its calls have used, also those that fail or are reverted. */
 export const precompiles: Readonly<Record<string, number>> = {
@@ -33,36 +34,45 @@ export const precompiles: Readonly<Record<string, number>> = {
   P256VERIFY: 0x100
 }
 
+/** Why an EVM node could not count by a schedule, or why any transaction could avoid it. */
+export const faultOfEvmSchedule = ({ BULK_CALLS = 0, ...rates }: GasSchedule): string | undefined => {
+  const unknown = Object.keys(rates).find((name) => !Object.hasOwn(precompiles, name))
+  const highest = Math.max(...Object.values(rates))
+  if (unknown !== undefined) return `the source evm has no counter ${unknown}. It has BULK_CALLS, ${Object.keys(precompiles).join(", ")}`
+  if (BULK_CALLS >= highest) return undefined
+  return `a transaction could avoid its surcharge by passing long inputs to its calls. Give BULK_CALLS the highest rate, ${highest}`
+}
+
 export const addressOf = (precompile: number): string => toHex(precompile, { size: 20 })
 
 /** The most bytes that the calls of one transaction may pass. */
 export const mostCallInput = 16 * 2 ** 20
 
-/** The script's error has these words if it has given up. */
+/** The script's error or result has these words if it has given up. */
 export const bulkMark = "lignum: bulk calls"
 
-const nameByAddress = Record.mapEntries(precompiles, (precompile, name) => [addressOf(precompile), name])
+export const nameByAddress: Readonly<Record<string, string>> = Record.mapEntries(precompiles, (precompile, name) => [addressOf(precompile), name])
 
-/** A precompile calls nothing, so its `exit` is the next event after its `enter`. */
+/**
+ * A precompile calls nothing, so its `exit` is the next event after its `enter`.
+ *
+ * An error in `enter` ends geth's trace. Other clients go on, so the result says it too.
+ */
 export const callCounter = `{
   names: ${JSON.stringify(nameByAddress)},
   counts: {},
   input: 0,
-  add: function (name, gas) {
-    if (name !== undefined) this.counts[name] = (this.counts[name] || 0) + gas
-  },
   enter: function (frame) {
     this.input += frame.getInput().length
     if (this.input > ${mostCallInput}) throw "${bulkMark}"
     this.callee = this.names[toHex(frame.getTo())]
   },
   exit: function (frame) {
-    if (this.callee !== undefined) this.add(this.callee, frame.getGasUsed())
+    if (this.callee !== undefined) this.counts[this.callee] = (this.counts[this.callee] || 0) + frame.getGasUsed()
     this.callee = undefined
   },
   fault: function () {},
-  result: function (transaction) {
-    if (transaction.to) this.add(this.names[toHex(transaction.to)], transaction.gasUsed)
-    return this.counts
+  result: function () {
+    return this.input > ${mostCallInput} ? { "${bulkMark}": 1 } : this.counts
   }
 }`

@@ -7,7 +7,7 @@ import { cappedGas } from "../../domain/Amount.ts"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
 import { evmPart } from "./EvmParts.ts"
-import { evmUsage } from "./EvmUsage.ts"
+import { usageCounter } from "./EvmUsage.ts"
 import type { Call } from "./JsonRpc.ts"
 import { Overlap } from "./Overlap.ts"
 import { behind, pruned, type Source, type SourceFault } from "./Source.ts"
@@ -119,7 +119,7 @@ export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): 
     }
   }),
 
-  usage: (block, counters) => evmUsage(call, block, counters),
+  usage: usageCounter(call),
   gasLimit: Effect.map(call(EvmBlock, "eth_getBlockByNumber", ["latest", false]), (block) => {
     return block?.gasLimit === undefined ? undefined : Number(block.gasLimit)
   }),

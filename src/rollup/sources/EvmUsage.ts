@@ -6,11 +6,10 @@
  * most blocks have none. If the script gives up on one of those, all its gas counts as `BULK_CALLS`.
  */
 import { Duration, Effect, Record, Schema } from "effect"
-import { sumOf } from "../../domain/Amount.ts"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { Usage } from "../../domain/source/Surcharge.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
-import { addressOf, bulkMark, callCounter, precompiles } from "./CallCounter.ts"
+import { addressOf, bulkMark, callCounter, nameByAddress, precompiles } from "./CallCounter.ts"
 import type { Call } from "./JsonRpc.ts"
 import { down, type SourceFault } from "./Source.ts"
 
@@ -31,6 +30,7 @@ const Counts = Schema.Record(Schema.String, Schema.Natural)
 const Accounts = Schema.Record(Schema.String, Schema.Unknown)
 const Receipts = Schema.Array(Schema.Struct({
   transactionHash: Schema.String,
+  to: Schema.optional(Schema.NullOr(Schema.String)),
   gasUsed: Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{1,16}$/i))
 }))
 
@@ -41,15 +41,24 @@ const Traces = Schema.Array(Schema.Struct({
   error: Schema.optionalKey(Schema.String)
 }))
 
-/** Undefined if the script has given up. */
-type Count = typeof Counts.Type | undefined
+interface Counted {
+  readonly gas: bigint
+  readonly hash: Bytes32
+}
+
+type Count = typeof Counts.Type
+
+/** What a script has counted that has given up. */
+const bulk: Count = { [bulkMark]: 1 }
+const isBulk = (count: Count): boolean => bulkMark in count
+
+const orBulk = (trace: Effect.Effect<Count, SourceFault>): Effect.Effect<Count, SourceFault> => {
+  return Effect.catchIf(trace, ({ reason }) => reason.includes(bulkMark), () => Effect.succeed(bulk))
+}
 
 /** The node executes the transactions before each one again. */
 const countEach = (call: Call, transactions: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Count>, SourceFault> =>
-  Effect.forEach(transactions, (hash) => {
-    const trace = call(Counts, "debug_traceTransaction", [hash, counting], traceWithin)
-    return Effect.catchIf(trace, ({ reason }) => reason.includes(bulkMark), () => Effect.undefined)
-  })
+  Effect.forEach(transactions, (hash) => orBulk(call(Counts, "debug_traceTransaction", [hash, counting], traceWithin)))
 
 const countAll = Effect.fnUntraced(function*(
   call: Call,
@@ -60,17 +69,23 @@ const countAll = Effect.fnUntraced(function*(
   const byHash = new Map(traces.map((trace) => [trace.txHash, trace]))
   return yield* Effect.forEach(transactions, (hash) => {
     const { error = "it has no result", result } = byHash.get(hash) ?? {}
-    if (result !== undefined || error.includes(bulkMark)) return Effect.succeed(result)
+    if (result !== undefined || error.includes(bulkMark)) return Effect.succeed(result ?? bulk)
     return Effect.fail(down(`the trace of ${excerpt(hash)} has failed: ${excerpt(error)}`))
   })
 })
 
-const gasOf = Effect.fnUntraced(function*(call: Call, block: Bytes32, transactions: ReadonlySet<string>): Reading<bigint> {
-  if (transactions.size === 0) return 0n
-  const all = yield* call(Receipts, "eth_getBlockReceipts", [block])
-  const receipts = all.filter(({ transactionHash }) => transactions.has(transactionHash))
-  if (receipts.length !== transactions.size) return yield* down("its receipts lack a transaction")
-  return sumOf(receipts.map(({ gasUsed }) => BigInt(gasUsed)))
+/** The counts of transactions that may call a precompile. Both ways give the same. */
+const countCalls = (call: Call, { gas, hash }: Counted, hashes: ReadonlyArray<string>, all: number): Effect.Effect<ReadonlyArray<Count>, SourceFault> => {
+  // One way may run out of time, and the other needs the node's index of transactions.
+  const [each, whole] = [countEach(call, hashes), countAll(call, hash, hashes)]
+  const isEachCheaper = hashes.length * (Number(gas) / 2 + scriptGas) < 2 * Number(gas) + all * scriptGas
+  return isEachCheaper ? Effect.catch(each, () => whole) : Effect.catch(whole, () => each)
+}
+
+const receiptsOf = Effect.fnUntraced(function*(call: Call, block: Bytes32, hashes: ReadonlySet<string>): Reading<typeof Receipts.Type> {
+  if (hashes.size === 0) return []
+  const receipts = (yield* call(Receipts, "eth_getBlockReceipts", [block])).filter(({ transactionHash }) => hashes.has(transactionHash))
+  return receipts.length === hashes.size ? receipts : yield* down("its receipts lack a transaction")
 })
 
 const touches = (accounts: typeof Accounts.Type, addresses: ReadonlySet<string>): boolean => {
@@ -78,34 +93,49 @@ const touches = (accounts: typeof Accounts.Type, addresses: ReadonlySet<string>)
 }
 
 /** @param counters those that it does not know are missing in the result */
-export const evmUsage = Effect.fnUntraced(function*(
-  call: Call,
-  { gas, hash }: { readonly gas: bigint; readonly hash: Bytes32 },
-  counters: ReadonlyArray<string>
-): Reading<Usage> {
+export const evmUsage = Effect.fnUntraced(function*(call: Call, block: Counted, counters: ReadonlyArray<string>): Reading<Usage> {
+  const { gas, hash } = block
   const names = counters.filter((name) => Object.hasOwn(precompiles, name))
   const addresses = new Set(names.map((name) => addressOf(precompiles[name]!)))
   const all = gas === 0n ? [] : yield* call(Touches, "debug_traceBlockByHash", [hash, listing], traceWithin)
   if (all.length === 0 && gas > 0n) return yield* down("its trace has no transaction")
   const costly = all.filter(({ result }) => touches(result, addresses)).map(({ txHash }) => txHash)
+  const receipts = yield* receiptsOf(call, hash, new Set(costly))
 
-  // Both ways give the same counts. One may run out of time, and the other needs the node's index of transactions.
-  const [each, whole] = [countEach(call, costly), countAll(call, hash, costly)]
-  const isEachCheaper = costly.length * (Number(gas) / 2 + scriptGas) < 2 * Number(gas) + all.length * scriptGas
-  const counts = yield* isEachCheaper ? Effect.catch(each, () => whole) : Effect.catch(whole, () => each)
-
-  const totalOf = (name: string): bigint => sumOf(counts.map((count) => BigInt(count?.[name] ?? 0)))
-  const bulk = new Set(costly.filter((_, i) => counts[i] === undefined))
-  return { ...Record.fromIterableWith(names, (name) => [name, totalOf(name)]), BULK_CALLS: yield* gasOf(call, hash, bulk) }
+  const usage = Record.fromIterableWith([...names, "BULK_CALLS"], (name) => [name, 0n])
+  const add = (name: string, units: string | number): void => {
+    if (Object.hasOwn(usage, name)) usage[name]! += BigInt(units)
+  }
+  // A transaction to a precompile needs no script. In op-geth, a script even fails on such a deposit if that has failed.
+  const calleeOf = ({ to }: typeof Receipts.Type[number]): string | undefined => nameByAddress[to?.toLowerCase() ?? ""]
+  for (const receipt of receipts) add(calleeOf(receipt) ?? "", receipt.gasUsed)
+  const calling = receipts.filter((receipt) => calleeOf(receipt) === undefined)
+  const counts = yield* countCalls(call, block, calling.map(({ transactionHash }) => transactionHash), all.length)
+  counts.forEach((count, i) => {
+    if (isBulk(count)) add("BULK_CALLS", calling[i]!.gasUsed)
+    else for (const [name, units] of Object.entries(count)) add(name, units)
+  })
+  return usage
 })
 
-/** Creation code that passes 2 KiB to SHA-256. */
+/** Creation code that passes 2 KiB to SHA-256, and code whose 257 calls pass 64 KiB each. */
 const sample = { data: "0x60006000610800600060025afa00", gas: "0x30000" }
 const sampleGas = 60 + 12 * 64
+const bulkSample = { data: `0x${"60006000620100006000305afa50".repeat(257)}`, gas: "0x80000" }
 
 /** A client may hide the precompiles from a tracer. Its validator would then sign other batches. */
 export const countsLikeGeth = Effect.fnUntraced(function*(call: Call): Reading<boolean> {
   const accounts = yield* call(Accounts, "debug_traceCall", [sample, "latest", listing])
   const counts = yield* call(Counts, "debug_traceCall", [sample, "latest", counting])
-  return touches(accounts, new Set([addressOf(precompiles["SHA256"]!)])) && counts["SHA256"] === sampleGas
+  const ofBulk = yield* orBulk(call(Counts, "debug_traceCall", [bulkSample, "latest", counting]))
+  return touches(accounts, new Set([addressOf(precompiles["SHA256"]!)])) && counts["SHA256"] === sampleGas && isBulk(ofBulk)
 })
+
+/** Counts in a node only after that has passed {@link countsLikeGeth}. */
+export const usageCounter = (call: Call): (block: Counted, counters: ReadonlyArray<string>) => Effect.Effect<Usage, SourceFault> => {
+  let isChecked = false
+  return Effect.fnUntraced(function*(block, counters) {
+    isChecked ||= yield* countsLikeGeth(call)
+    return isChecked ? yield* evmUsage(call, block, counters) : yield* down("the node counts a sample call differently from geth")
+  })
+}

@@ -9,7 +9,6 @@ import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import { clientOf, haltsOnWitness } from "./EvmClient.ts"
 import { evmPart } from "./EvmParts.ts"
-import { countsLikeGeth } from "./EvmUsage.ts"
 import type { Call } from "./JsonRpc.ts"
 import { metered } from "./Metered.ts"
 import { isGone, type Source, type SourceFault } from "./Source.ts"
@@ -125,9 +124,6 @@ const checkParts = Effect.fnUntraced(function*(call: Call, { stateRoot }: Source
 
 /** A validator that was down for a while must count older blocks, too. */
 const checkSurcharges = Effect.fnUntraced(function*(source: Source, schedule: GasSchedule, final: SourceBlock): Checking {
-  if (source.evm !== undefined && !(yield* countsLikeGeth(source.evm))) {
-    return fault("the node counts a sample call differently from geth", gethFlags)
-  }
   if (final.height < 1) return unchecked("the chain has too few final blocks")
   const { block } = metered(source, schedule)
   yield* block(Math.max(final.height - oldAfter, 1))

@@ -9,6 +9,7 @@ import { field } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { openSource } from "./openSource.ts"
 import { behind } from "./Source.ts"
+import { faultOfEvmSchedule } from "./CallCounter.ts"
 
 const Gas = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 ** 64 }))
 
@@ -39,6 +40,10 @@ export const SourceSection = Schema.Struct({
   Schema.makeFilter(({ finality, kind }) => kind === "evm" || finality === undefined || "`finality` only for the kind evm"),
   Schema.makeFilter(({ inbox, kind }) => kind === "command" || !inbox || "`inbox` only for the kind command"),
   Schema.makeFilter(({ kind, schedule }) => kind !== "cometbft" || !schedule || "`schedule` only for the kinds evm and command"),
+  Schema.makeFilter(({ kind, schedule }) => {
+    const fault = kind === "evm" && schedule !== undefined ? faultOfEvmSchedule(schedule) : undefined
+    return fault === undefined || `another \`schedule\`, because ${fault}`
+  }),
   Schema.makeFilter(({ kind, transactionGas }) => {
     return kind === "cometbft" || transactionGas === undefined || "`transactionGas` only for the kind cometbft"
   })

@@ -11,6 +11,7 @@ import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { findUnscheduled, readScheduleFile } from "../../proofs/command/ScheduleFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
+import { faultOfEvmSchedule } from "../sources/CallCounter.ts"
 
 const upgrade = "as docs/rollup/costly-blocks.md describes"
 
@@ -24,7 +25,10 @@ export const scheduleOfKeys = Effect.fnUntraced(function*(
   const problem = yield* findUnscheduled(folders)
   if (problem !== undefined) return yield* unusable(`${problem}. First upgrade to a key folder with a schedule, ${upgrade}`)
   const files = yield* Effect.forEach(folders, readScheduleFile)
+  const { surcharges } = files[0]!
+  const fault = join.source?.kind === "evm" ? faultOfEvmSchedule(surcharges) : undefined
+  if (fault !== undefined) return yield* unusable(`correct ${folders[0]}/schedule.json, because ${fault}`)
   const accepts = (keys: string): boolean => files.some((file) => file?.verifyingKeys === keys)
-  if (Object.values(join.proofSystems).every(({ verifyingKeys }) => accepts(verifyingKeys))) return files[0]!.surcharges
+  if (Object.values(join.proofSystems).every(({ verifyingKeys }) => accepts(verifyingKeys))) return surcharges
   return yield* unusable(`join.json names other keys than ${config}. First complete the upgrade to those, ${upgrade}`)
 })

@@ -3,6 +3,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
+import { pad } from "viem"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { hasGo } from "../../support/go.ts"
 import { hasRust } from "../../support/rust.ts"
@@ -21,6 +22,8 @@ it.live.skipIf(!hasGo || !hasRust)("two validators sign the same batches of 500 
     const random = seededRandom(process.env.LIGNUM_TEST_SEED ?? "1", "surcharges")
     const chain = yield* startDrivenChain({ ...alloc, ...costlyAccounts })
     const second = yield* chain.startNode("second", yield* freeUrl, yield* freeUrl)
+    // This deposit fails before its execution, because it lacks the ether.
+    yield* chain.sendToL1(depositor, deposit(chain.portal, 0n, { to: pad("0x0a", { size: 20 }), value: 10n ** 30n }))
     // Signed transactions and deposits have costly calls. The random blocks come last, because they change the settings.
     for (let i = 0; i < 150; i++) {
       if (random.chance(1, 3)) yield* chain.sendToL1(depositor, deposit(chain.portal, 0n, randomLoad(random)))

@@ -3,7 +3,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Effect, Exit, Logger, Scope } from "effect"
-import { cpSync, existsSync } from "node:fs"
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { postRollup, startValidator } from "../../../src/rollup/index.ts"
 import { lignumHere } from "../../cli/lignum.ts"
@@ -64,5 +64,12 @@ it.live.skipIf(!hasRevision(revision))("no batch is signed without its surcharge
     expect(JSON.parse(yield* textAt(`${post.url}/l2-gas-cost`))).toMatchObject({ surcharges: expect.stringMatching(/^[1-9]/) })
     yield* shows(`${mirror}/status`, "SourceForked")
     yield* upgradeMirror
-    yield* shows(`${mirror}/witness?block=7`, `"proverGasUsed":"600"`)
+    yield* shows(`${mirror}/batches?from=7`, `"proverGasUsed":"600"`)
+
+    // Batches with a surcharge are still to come.
+    expect(yield* change("--schedule", "none", "--from-batch", "100")).toMatchObject({ code: 0 })
+    rmSync(at("keys/schedule.json"))
+    const manifest = JSON.parse(readFileSync(at("keys/manifest.json"), "utf8"))
+    writeFileSync(at("keys/manifest.json"), JSON.stringify({ ...manifest, verifyingKeys: `0x${"02".repeat(32)}` }))
+    expect((yield* lignum("propose", "upgrade", "--config", at("rollup.json"))).stderr).toContain("let its batches settle")
   }).pipe(Effect.provide([NodeServices.layer, Logger.layer([])])))

@@ -4,8 +4,8 @@ import { reviewWorstCase } from "../../../src/rollup/forecast/WorstFacts.ts"
 
 const stated = { ...assumedSpeed, timeLimit: 3_600_000, costliest: { gas: 50, proverGas: 4 } }
 
-const review = (speed, hasSchedule, { blockGas = 1e9, gasLimit = 45e6 } = {}) => {
-  const { facts, warnings } = reviewWorstCase({ speed, traffic: { gasLimit } }, blockGas, hasSchedule)
+const review = (speed, hasSchedule, { blockGas = 1e9, firstBlockGas = blockGas, gasLimit = 45e6 } = {}) => {
+  const { facts, warnings } = reviewWorstCase({ speed, traffic: { gasLimit } }, { blockGas, firstBlockGas, hasSchedule })
   return [...facts.map((fact) => fact.join(" ")), ...warnings]
 }
 
@@ -22,10 +22,11 @@ it("lets a block's time limit grow with its prover gas", () => {
   const large = { gasLimit: 900e6 }
   expect(review(stated, true, large)[0]).toMatch(/^costliest block 8 h .*; within the time limit$/)
   expect(review(stated, false, large).at(-1)).toContain("lower the L2's gas limit")
+  expect(review(stated, true, { ...large, firstBlockGas: 1e11 })[0], "nodes keep the first terms").toContain("beyond every time limit")
   expect(review({ ...stated, timeLimit: 1_000_000 }, true)[1]).toContain("only at attempt 3")
 })
 
 it("says what it assumes, and warns only of limits that a manifest states", () => {
   expect(review(assumedSpeed, false)).toEqual([expect.stringMatching(/an assumed \d+ times the usual work$/), expect.stringMatching(/costly work$/)])
-  expect(reviewWorstCase({ speed: stated, traffic: {} }, 1e9, false)).toEqual({ facts: [], warnings: [] })
+  expect(reviewWorstCase({ speed: stated, traffic: {} }, { blockGas: 1e9 })).toEqual({ facts: [], warnings: [] })
 })

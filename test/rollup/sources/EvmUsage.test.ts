@@ -2,8 +2,8 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { pad } from "viem/utils"
-import { bulkMark } from "../../../src/rollup/sources/CallCounter.ts"
-import { countsLikeGeth, evmUsage } from "../../../src/rollup/sources/EvmUsage.ts"
+import { bulkMark, faultOfEvmSchedule } from "../../../src/rollup/sources/CallCounter.ts"
+import { countsLikeGeth, evmUsage, usageCounter } from "../../../src/rollup/sources/EvmUsage.ts"
 import { down } from "../../../src/rollup/sources/Source.ts"
 
 const kzg = "KZG_POINT_EVALUATION"
@@ -20,7 +20,7 @@ const count = Effect.fnUntraced(function*(transactions, changes = {}, counters =
     list: () => all.map(({ accounts, txHash }) => ({ txHash, result: accounts })),
     debug_traceBlockByHash: () => all.map(({ counts, error, txHash }) => ({ txHash, ...error ? { error } : { result: counts } })),
     debug_traceTransaction: (hash) => all[Number(hash)].counts ?? down(all[Number(hash)].error),
-    eth_getBlockReceipts: () => all.map(({ txHash }) => ({ transactionHash: txHash, gasUsed: "0x100" })),
+    eth_getBlockReceipts: () => all.map(({ to, txHash }) => ({ transactionHash: txHash, to, gasUsed: "0x100" })),
     ...changes
   }
   const call = (schema, method, params) =>
@@ -38,6 +38,7 @@ const [each, whole] = ["debug_traceTransaction", "debug_traceBlockByHash"]
 const refusing = (...methods) => Object.fromEntries(methods.map((method) => [method, () => down("request timed out")]))
 const few = [plain, costly, bulk(costly.accounts), bulk(plain.accounts)]
 const many = [...few, ...Array(5).fill(costly)]
+const direct = { accounts: costly.accounts, to: Object.keys(costly.accounts)[0], error: "Invalid integer" }
 const usageOf = (calls) => ({ [kzg]: 50_000n * calls, BULK_CALLS: 256n })
 
 it.effect.each([
@@ -49,7 +50,9 @@ it.effect.each([
   ["fails if both ways do", few, refusing(each, whole), "request timed out", [each, whole]],
   ["takes no empty trace for a block with gas", [], {}, "its trace has no transaction", []],
   ["takes no list with an error in it", few, { list: () => [{ txHash: "0x00", error: "execution timeout" }] }, "a wrong answer", []],
-  ["needs the receipt of a transaction with bulk calls", few, { eth_getBlockReceipts: () => [] }, "its receipts lack a transaction", [each]]
+  ["needs the receipt of a transaction with bulk calls", few, { eth_getBlockReceipts: () => [] }, "its receipts lack a transaction", []],
+  ["takes the result of a client that goes on after the script's error", [{ ...costly, counts: { [bulkMark]: 1 } }], {}, usageOf(0n), [each]],
+  ["runs no script on a transaction to a precompile", [direct], {}, { [kzg]: 256n, BULK_CALLS: 0n }, []]
 ])("%s", ([, transactions, changes, usage, asked]) => Effect.map(count(transactions, changes), (got) => assert.deepStrictEqual(got, { usage, asked })))
 
 it.effect("takes no other error of the script for 0, and leaves out a counter that it does not know", () =>
@@ -58,9 +61,20 @@ it.effect("takes no other error of the script for 0, and leaves out a counter th
     assert.deepStrictEqual((yield* count([costly], {}, ["constructor", "L1_RECEIPT_KIB"])).usage, { BULK_CALLS: 0n })
   }))
 
-it.effect("finds a client that hides precompiles from either tracer", () =>
+it.effect("finds a client that hides precompiles from either tracer or misses bulk calls, and never counts in it", () =>
   Effect.gen(function*() {
-    const client = (accounts, counts) => (_, _method, [, , { tracer }]) => Effect.succeed(tracer === "prestateTracer" ? accounts : counts)
-    const clients = [client(account(2), { SHA256: 828 }), client({}, { SHA256: 828 }), client(account(2), {})]
-    assert.deepStrictEqual(yield* Effect.forEach(clients, countsLikeGeth), [true, false, false])
+    const client = (accounts, counts, ofBulk = { [bulkMark]: 1 }) => (_, _method, [{ data }, , { tracer }]) =>
+      Effect.succeed(tracer === "prestateTracer" ? accounts : data.length > 100 ? ofBulk : counts)
+    const sound = { SHA256: 828 }
+    const clients = [client(account(2), sound), client({}, sound), client(account(2), {}), client(account(2), sound, {})]
+    assert.deepStrictEqual(yield* Effect.forEach(clients, countsLikeGeth), [true, false, false, false])
+    const { reason } = yield* Effect.flip(usageCounter(clients[1])({ gas: 0n, hash: "0x01" }, [kzg]))
+    assert.include(reason, "differently from geth")
   }))
+
+it("refuses a schedule with an unknown counter, or one that bulk calls could avoid", () => {
+  const faults = [{ sha256: 2, BULK_CALLS: 2 }, { SHA256: 2, MODEXP: 9, BULK_CALLS: 2 }, { SHA256: 2, BULK_CALLS: 2 }].map(faultOfEvmSchedule)
+  assert.match(faults[0], /no counter sha256. It has .*SHA256/)
+  assert.match(faults[1], /Give BULK_CALLS the highest rate, 9/)
+  assert.isUndefined(faults[2])
+})
