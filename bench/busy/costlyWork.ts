@@ -12,7 +12,7 @@ import { blockAt, type KzgGas, plan, startHeight } from "./BaseLike.ts"
 import { play } from "./keepUp.ts"
 
 /** The work in a unit of KZG's gas, as a multiple of the usual. `npm run -s sp1 -- --cycles` measures it. */
-const kzgWork = 45
+const kzgWork = 33
 
 const { surcharges } = JSON.parse(readFileSync(join(packageRoot, "examples/sp1/programs/evm/schedule.json"), "utf8"))
 

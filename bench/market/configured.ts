@@ -48,12 +48,15 @@ export const configured = (usual: Setting, ledRuns: boolean): Setting => {
   })
 }
 
-/** Proving becomes five times as costly after six hours. All provers flag, and skip what does not pay. */
+/** They have saved their cost, as the guide says. Others make second proofs at a loss, which takes nearly all profit at this price. */
+export const thrifty = { flags: true, skipsLosses: true }
+
+/** Proving becomes five times as costly after six hours. */
 export const afterRise = (setting: Setting, hours: number): ReturnType<typeof run> =>
   run(trial(setting, {
     hours,
     baseFee: 1,
-    provers: [provers(setting, 3, { flags: true, skipsLosses: true })],
+    provers: [provers(setting, 3, thrifty)],
     demand: { spread: 0.3 },
     shocks: [{ at: "6 hours", provingCost: 5 }]
   }))

@@ -26,7 +26,7 @@ import {
 } from "../../src/laboratory/market/Surroundings.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
 import type { Bar } from "../Report.ts"
-import { configured } from "./configured.ts"
+import { configured, thrifty } from "./configured.ts"
 import { type Part, withoutBar } from "./Part.ts"
 import { players as racers } from "./sharing.ts"
 
@@ -140,7 +140,8 @@ const chance: Part = Effect.fnUntraced(function*(usual) {
 })
 
 const asConfigured: Part = (usual) => {
-  return Effect.flatMap(seatIn(configured(usual, true), { hours: 24, baseFee: 1 }), (seat) => rowsOf("as configured", seat))
+  const seat = seatIn(configured(usual, true), { hours: 24, baseFee: 1, machines: thrifty })
+  return Effect.flatMap(seat, (each) => rowsOf("as configured", each))
 }
 
 /** In that time, the returning prover comes back, and the first visitor joins and leaves. */
