@@ -17,8 +17,8 @@ const Multiple = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(1))
 export const Costliest = Schema.Struct({ gas: Multiple, proverGas: Multiple })
 export type Costliest = typeof Costliest.Type
 
-/** For a key folder that does not say. `examples/sp1` has measured this. */
-export const assumedCostliestGas = 50
+/** For a key folder that does not say. `examples/sp1` has measured 34 to 39. */
+export const assumedCostliestGas = 40
 
 export interface WorstProof {
   readonly time: number

@@ -45,6 +45,9 @@ export const faultOfEvmSchedule = ({ BULK_CALLS = 0, ...rates }: GasSchedule): s
 
 export const addressOf = (precompile: number): string => toHex(precompile, { size: 20 })
 
+/** A call that succeeds also counts with the gas of its opcode, because BLAKE2F can work for no gas at all. */
+export const callGas = 100
+
 /** The most bytes that the calls of one transaction may pass. */
 export const mostCallInput = 16 * 2 ** 20
 
@@ -65,10 +68,11 @@ export const callCounter = `{
   enter: function (frame) {
     this.input += frame.getInput().length
     if (this.input > ${mostCallInput}) throw "${bulkMark}"
-    this.callee = this.names[toHex(frame.getTo())]
+    this.callee = frame.getType() === "SELFDESTRUCT" ? undefined : this.names[toHex(frame.getTo())]
   },
   exit: function (frame) {
-    if (this.callee !== undefined) this.counts[this.callee] = (this.counts[this.callee] || 0) + frame.getGasUsed()
+    if (this.callee === undefined) return
+    this.counts[this.callee] = (this.counts[this.callee] || 0) + frame.getGasUsed() + (frame.getError() ? 0 : ${callGas})
     this.callee = undefined
   },
   fault: function () {},

@@ -9,7 +9,7 @@ import { Duration, Effect, Record, Schema } from "effect"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { Usage } from "../../domain/source/Surcharge.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
-import { addressOf, bulkMark, callCounter, nameByAddress, precompiles } from "./CallCounter.ts"
+import { addressOf, bulkMark, callCounter, callGas, nameByAddress, precompiles } from "./CallCounter.ts"
 import type { Call } from "./JsonRpc.ts"
 import { down, type SourceFault } from "./Source.ts"
 
@@ -120,7 +120,7 @@ export const evmUsage = Effect.fnUntraced(function*(call: Call, block: Counted, 
 
 /** Creation code that passes 2 KiB to SHA-256, and code whose 257 calls pass 64 KiB each. */
 const sample = { data: "0x60006000610800600060025afa00", gas: "0x30000" }
-const sampleGas = 60 + 12 * 64
+const sampleGas = callGas + 60 + 12 * 64
 const bulkSample = { data: `0x${"60006000620100006000305afa50".repeat(257)}`, gas: "0x80000" }
 
 /** A client may hide the precompiles from a tracer. Its validator would then sign other batches. */

@@ -79,12 +79,12 @@ test("each call counts the gas that it has used, however it ends", function*() {
   const source = yield* sourceAt(geth.url)
   const valid = staticCall(kzg, size(samples.kzg.input))
   const cases = [
-    ["succeeds", withInput(samples.kzg, valid, valid), 100_000n],
-    ["is reverted", withInput(samples.kzg, valid, 0, 0, "REVERT"), 50_000n],
-    ["is in a frame that runs out of gas", withInput(samples.kzg, valid, 2 ** 40, "PUSH0", "KECCAK256"), 50_000n],
+    ["succeeds", withInput(samples.kzg, valid, valid), 100_200n],
+    ["is reverted", withInput(samples.kzg, valid, 0, 0, "REVERT"), 50_100n],
+    ["is in a frame that runs out of gas", withInput(samples.kzg, valid, 2 ** 40, "PUSH0", "KECCAK256"), 50_100n],
     ["runs out of gas", withInput(samples.kzg, staticCall(kzg, size(samples.kzg.input), 49_999)), 49_999n],
     ["has a wrong input", withInput(samples.kzg, staticCall(kzg, 5, 70_000)), 70_000n],
-    ["is a DELEGATECALL", withInput(samples.kzg, 0, 0, size(samples.kzg.input), 0, kzg, "GAS", "DELEGATECALL"), 50_000n],
+    ["is a DELEGATECALL", withInput(samples.kzg, 0, 0, size(samples.kzg.input), 0, kzg, "GAS", "DELEGATECALL"), 50_100n],
     ["lacks the ether", withInput(samples.kzg, 0, 0, size(samples.kzg.input), 0, 1, kzg, "GAS", "CALL"), 0n],
     ["is no call", withInput(samples.kzg, kzg, "BALANCE", kzg, "SELFDESTRUCT"), 0n],
     ["is the transaction", { to: pad(toHex(kzg), { size: 20 }), data: "0x01", gas: 30_000n }, 30_000n]
@@ -126,7 +126,7 @@ test("a pruned node counts new blocks, calls old ones pruned, and fails the chec
   for (let i = 0; i < 260; i++) yield* makeBlock(geth, [load("kzg", 0n)])
   const source = yield* sourceAt(geth.url)
   const { block } = metered(source, schedule.surcharges)
-  assert.strictEqual((yield* block(260)).surcharge, 50_000n * BigInt(schedule.surcharges.KZG_POINT_EVALUATION))
+  assert.strictEqual((yield* block(260)).surcharge, 50_100n * BigInt(schedule.surcharges.KZG_POINT_EVALUATION))
   assert.include(yield* Effect.flip(block(5)), { code: "SourcePruned", isOfSurcharge: true })
   assert.deepInclude((yield* examineSource(source, { schedule: schedule.surcharges })).at(-1), { subject: "surcharges", result: "fault" })
 })

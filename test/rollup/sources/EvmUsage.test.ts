@@ -65,7 +65,7 @@ it.effect("finds a client that hides precompiles from either tracer or misses bu
   Effect.gen(function*() {
     const client = (accounts, counts, ofBulk = { [bulkMark]: 1 }) => (_, _method, [{ data }, , { tracer }]) =>
       Effect.succeed(tracer === "prestateTracer" ? accounts : data.length > 100 ? ofBulk : counts)
-    const sound = { SHA256: 828 }
+    const sound = { SHA256: 928 }
     const clients = [client(account(2), sound), client({}, sound), client(account(2), {}), client(account(2), sound, {})]
     assert.deepStrictEqual(yield* Effect.forEach(clients, countsLikeGeth), [true, false, false, false])
     const { reason } = yield* Effect.flip(usageCounter(clients[1])({ gas: 0n, hash: "0x01" }, [kzg]))
