@@ -21,7 +21,7 @@ import { type Market, marketOf } from "../../src/laboratory/market/Market.ts"
 import { Scenario, type ScenarioJson } from "../../src/laboratory/market/Scenario.ts"
 import { readStudy } from "../../src/laboratory/market/Study.ts"
 import { sizesOf, workloadOf } from "../../src/rollup/config/Workload.ts"
-import { addressOf, precompiles } from "../../src/rollup/sources/CallCounter.ts"
+import { addressOf, bulkMark, precompiles } from "../../src/rollup/sources/CallCounter.ts"
 
 export const blocksADay = 43_200
 
@@ -42,9 +42,14 @@ export type KzgGas = (block: SourceBlock) => number
 
 const kzg = "KZG_POINT_EVALUATION"
 
+/** One answer that passes each part of `countsLikeGeth`. */
+const sampleCounts = { [addressOf(precompiles["SHA256"]!)]: 0, SHA256: 928, [bulkMark]: 1 }
+
 /** Each block has one transaction, whose hash is the block's. */
 export const serveChain = async (seed: number, kzgOf: KzgGas = () => 0): Promise<{ readonly url: string; readonly server: Server }> => {
   const resultOf = (method: string, which: string): unknown => {
+    if (method === "debug_traceCall") return sampleCounts
+    if (method === "eth_getBlockReceipts") return [{ transactionHash: which, gasUsed: "0x0" }]
     if (method === "debug_traceBlockByHash") return [{ txHash: which, result: { [addressOf(precompiles[kzg]!)]: {} } }]
     if (method === "debug_traceTransaction") return { [kzg]: kzgOf(blockAt(seed, Number(which) - 1)) }
     const { gas, height, timestamp, ...hashes } = blockAt(seed, which.startsWith("0x") ? Number(which) : startHeight)

@@ -12,7 +12,7 @@ const floor = parseGwei("0.001")
 export const dearProofs = {
   rollup: {
     market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, minPot: "0 ETH", signalIdle: "0 seconds" },
-    parameters: { signalEpoch: "20 seconds", signalCap: 10_000, minUpdates: 1 }
+    parameters: { signalEpoch: "20 seconds", signalCap: "100 %", minUpdates: 1 }
   },
   source: { signalDelay: "10 seconds" },
   flagging: { provingCost: String(2n * floor), flagAfter: "1 second" }

@@ -23,7 +23,7 @@ export class Geth {
   constructor(programs, port) {
     this.programs = programs
     this.url = `http://127.0.0.1:${port}`
-    this.client = createWalletClient({ account, chain: localhost, transport: http(this.url), cacheTime: 0 }).extend(publicActions)
+    this.client = createWalletClient({ account, chain: localhost, transport: http(this.url, { timeout: 60_000 }), cacheTime: 0 }).extend(publicActions)
   }
 
   /** Writes `genesis.json`, and starts geth with it. geth's own one also turns on a later fork, which the program does not know. */
