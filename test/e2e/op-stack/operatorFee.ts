@@ -25,13 +25,13 @@ const operatorFeeOfTransfer = Effect.fnUntraced(function*(l2) {
   return (yield* balanceAt(blockNumber - 1n)) - (yield* balanceAt(blockNumber)) - gasUsed * effectiveGasPrice - l1Fee
 })
 
-export const passPriceOn = Effect.fnUntraced(function*({ printFee, run }, { l2Chain, owner, system }, { l2 }, post) {
+export const passPriceOn = Effect.fnUntraced(function*({ run, urls }, { l2Chain, owner, system }, { l2 }, post) {
   assert.equal(yield* operatorFeeOfTransfer(l2), 0n)
   const readCost = async () => (await fetch(`${post}/l2-gas-cost`)).json()
   const { proving } = yield* until("the provers have raised the price", readCost, { holds: (cost) => BigInt(cost.proving ?? 0) > floor })
   say(`the provers have raised the price from 0.001 to ${formatGwei(BigInt(proving))} gwei`)
 
-  const { stdout } = yield* run(printFee.replace("http://127.0.0.1:8081", post).replace("SYSTEM_CONFIG", system.address))
+  const { stdout } = yield* run(`node fee.ts ${post} ${urls[0]} ${system.address}`)
   const { data, to } = JSON.parse(stdout.trim().split("\n").at(-1))
   yield* owner.mined(owner.sendTransaction({ to, data }))
   const l1Block = { ...l2Chain.contracts.l1Block, abi: parseAbi(["function operatorFeeScalar() view returns (uint32)"]) }
