@@ -50,7 +50,7 @@ const flags = {
   ...questionFlags,
   finality: text(Shared.finality, "For an L2 without the tag \"finalized\": safe, latest or a depth in blocks", undefined),
   reserveDays: typedFlag("reserve-days", Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 365 }))).pipe(
-    Flag.withDescription(`Days of prover fees to keep in reserve for a rise in the cost of proving (default ${usualReserveDays})`),
+    Flag.withDescription(`Days of prover fees to reserve for a rise in the cost of proving (default ${usualReserveDays})`),
     Flag.withDefault(usualReserveDays)
   ),
   config: text(Shared.config, "File to write (default rollup.json)", "rollup.json"),
