@@ -94,7 +94,7 @@ export interface Outlook {
   readonly price: ProverPrice
   /** What a block's proof earns at that price. */
   readonly earnedPerProof: bigint
-  /** What the block proofs of an hour earn, if no other prover is faster. */
+  /** What the proofs and updates of an hour earn before their costs, if no other prover is faster. */
   readonly earnedPerHour: bigint
   readonly day: Day
 }
@@ -159,7 +159,7 @@ const lowestPrice = (holds: (price: bigint) => boolean): bigint => {
 
 /** Compares what proving costs with what it earns at the price of the newest block. */
 export const outlookOf = (options: OutlookOptions): Outlook => {
-  const { blockGas, blockTime, costPerHour, headers, pay, proofTime } = options
+  const { blockGas, costPerHour, headers, pay, proofTime } = options
   const { number, proverPrice: price } = headers.at(-1)!
   const used = headers.map(({ proverGasUsed }) => proverGasUsed)
   const meanGas = used.reduce((sum: bigint, each) => sum + each, 0n) / BigInt(used.length)
@@ -168,7 +168,6 @@ export const outlookOf = (options: OutlookOptions): Outlook => {
   const feesAt = (each: bigint, gas: ReadonlyArray<bigint>): ReadonlyArray<bigint> => gas.map((units) => each * units)
   const costPerProof = (options.costPerProof ?? 0n) + costPerHour * BigInt(Math.ceil(proofTime)) / BigInt(hour)
   const block = { number, proverFees: cappedWei(price * proverGas), proverGas: ProverGas.make(proverGas) }
-  const earnedPerProof = leafPay(block, undefined, { ...pay, reservationPrice: price })
   return {
     proofsPerHour: proofTime === 0 ? null : Math.floor(hour / proofTime),
     costPerProof,
@@ -176,8 +175,8 @@ export const outlookOf = (options: OutlookOptions): Outlook => {
     breakEvenPrice: lowestPrice((each) => dayAt(options, feesAt(each, meanGas > 0n ? used : [proverGas])).profit >= 0n),
     proverGas,
     price,
-    earnedPerProof,
-    earnedPerHour: earnedPerProof * BigInt(Math.floor(hour / Math.max(blockTime, proofTime))),
+    earnedPerProof: leafPay(block, undefined, { ...pay, reservationPrice: price }),
+    earnedPerHour: earnedIn(dayAt({ ...options, otherProvers: 0 }, feesAt(price, used))) / 24n,
     day: dayAt(options, feesAt(price, used))
   }
 }

@@ -12,8 +12,8 @@ describe("OC-3: the outlook of an operator", () => {
   it("names the lowest price that pays for a proof", () => {
     const outlook = outlookOf({ ...options, headers: [header(5_000n), header(15_000n)] })
     assert.deepStrictEqual([outlook.proofsPerHour, outlook.costPerProof, outlook.reservationPrice], [1_200, 10_000_000n, 1_000n])
-    // 75 % of the pot, for each of the 300 blocks of an hour.
-    assert.deepStrictEqual([outlook.earnedPerProof, outlook.earnedPerHour], [7_500_000n, 2_250_000_000n])
+    // A proof earns 75 % of the pot, and the update another 10 %, for each of the 300 blocks of an hour.
+    assert.deepStrictEqual([outlook.earnedPerProof, outlook.earnedPerHour], [7_500_000n, 2_550_000_000n])
     const block = (fees: bigint) => ({ number: BlockNumber.make(8), proverGas: ProverGas.make(10_000n), proverFees: Wei.make(fees) })
     const policy = { ...pay, reservationPrice: ProverPrice.make(outlook.reservationPrice) }
     assert.isUndefined(passesOver(block(13_333_334n), undefined, policy), "it pays for the proof")
