@@ -34,7 +34,7 @@ console.error(`This needs Linux on x86-64, Rust 1.95, Go 1.25, gcc and micromamb
 ${
   proves
     ? "The run then takes about two hours, 23 GiB of memory and 15 GB of disk. Its Groth16 keys are for development only."
-    : "The run then takes about 10 minutes. It executes the real programs, but its proofs and their verifier are STAND-INS."
+    : `The run then takes about ${cycles ? 30 : 10} minutes. It executes the real programs, but its proofs and their verifier are STAND-INS.`
 }
 ${build} keeps all builds, keys and proofs. If you stop the command, start it again, and it goes on.`)
 
