@@ -72,7 +72,8 @@ const settlingLines = ({ node, settling }: NodeState): ReadonlyArray<string> =>
 
 const profitLines = (profit: Profit): ReadonlyArray<string> => {
   const gas = totalGas(profit)
-  const sum = `${bold(ether(profit.credited - gas))} after ${ether(gas)} of gas, since ${moment(profit.since)} UTC`
+  const costs = `${ether(gas)} of gas${profit.proofs === undefined ? "" : ` and ${ether(profit.proofs)} for proofs`}`
+  const sum = `${bold(ether(profit.credited - gas - (profit.proofs ?? 0n)))} after ${costs}, since ${moment(profit.since)} UTC`
   return [sum, ...profitCaveats(profit).map(dim)]
 }
 

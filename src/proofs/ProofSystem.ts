@@ -1,7 +1,7 @@
 /**
  * A proof system as the roles see it: proves blocks, puts neighbours together, verifies, and encodes for L1 (ST-3, ST-7).
  */
-import { Context, Duration, Effect, Schema } from "effect"
+import { Context, Duration, Effect, Schema, type Stream } from "effect"
 import type { Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
 import type { Address, Bytes32, HexBytes } from "../domain/Hash.ts"
@@ -18,7 +18,9 @@ export class ProvingFailed extends Schema.TaggedError<ProvingFailed>()("ProvingF
   reason: Schema.String,
   retry: Schema.Boolean,
   /** Whether the ledger has caused the failure. Then it says nothing about the host's prover. */
-  byLedger: Schema.optionalKey(Schema.Boolean)
+  byLedger: Schema.optionalKey(Schema.Boolean),
+  /** Whether a proving service makes no proofs at the moment. That says nothing about the job or the host. */
+  byService: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message() {
     return `proving ${this.subject} failed: ${this.reason}`
@@ -70,6 +72,23 @@ export interface Submission {
 }
 
 export type SystemPart = "prover" | "verifier"
+
+/** What a running prover says about this host. It replaces `capacity` and `memoryFor` there. */
+export interface ProverOffer {
+  readonly capacity: number
+  /** The MiB of its largest proof. Undefined if they are as the system states. */
+  readonly memory: number | undefined
+}
+
+/** A prover that stays running from its first request on. */
+export interface Resident {
+  /** One for each start. */
+  readonly offers: Stream.Stream<ProverOffer>
+  /** Starts it without a request. */
+  readonly wake: Effect.Effect<void>
+  /** Ends it until its next request, so that its GPUs are free. A prover with open requests goes on. */
+  readonly release: Effect.Effect<void>
+}
 
 export class ProofSystem extends Context.Service<ProofSystem, {
   readonly id: ProofSystemId
@@ -130,6 +149,7 @@ export class ProofSystem extends Context.Service<ProofSystem, {
    * once its requests are answered. The node calls it when it suspects that part. Undefined if the system keeps nothing that can be wrong.
    */
   readonly restart?: (part: SystemPart) => Effect.Effect<void>
+  readonly resident?: Resident | undefined
 }>()("lignum/ProofSystem") {}
 
 /**

@@ -9,9 +9,13 @@ import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { BlockWitness } from "../../domain/BlockWitness.ts"
 import { openCommand } from "../../proofs/command/CommandProofs.ts"
+import { AmountWithUnit } from "../../domain/Ether.ts"
+import { Purse } from "../../proofs/Purse.ts"
 import { witnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
 import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
 import { json } from "../output.ts"
+import { typedFlag } from "../typedFlag.ts"
+import { checkPurse } from "./CheckPurse.ts"
 import { report } from "./Findings.ts"
 import { proverChecks } from "./ProverChecks.ts"
 import { decodeText } from "../../platform/config/SmallFile.ts"
@@ -98,10 +102,14 @@ export const checkProver = Command.make(
       Flag.withDescription("Proofs only execute blocks again, and name no prover"),
       Flag.withDefault(false)
     ),
+    budget: typedFlag("budget", AmountWithUnit).pipe(
+      Flag.withDescription("The most to spend, if the command buys its proofs from a service"),
+      Flag.optional
+    ),
     json
   },
   Effect.fn(
-    function*({ file, json, keys, unbound, ...given }) {
+    function*({ budget, file, json, keys, unbound, ...given }) {
       const l1 = Option.getOrUndefined(given.l1) ?? (yield* l1Variable)
       const ledger = Option.isSome(given.ledger) ? given.ledger : Option.fromUndefinedOr(yield* ledgerVariable)
       const command = yield* openCommand({ keys, workers: 1 })
@@ -112,7 +120,9 @@ export const checkProver = Command.make(
         : yield* new WitnessesMissing({ reason: "give --ledger URL or --witnesses FILE" })
       const files = yield* downloadFiles(witnesses, Option.getOrUndefined(ledger))
       const document = command.manifest.protocol === 1 ? "docs/rollup/proof-systems.md" : "docs/rollup/prover-protocol.md"
-      yield* Effect.provideContext(report(document, yield* proverChecks(command, { witnesses, unbound, l1 }), json), files)
+      const purse = Option.match(budget, { onNone: Purse.defaultValue, onSome: checkPurse })
+      const checks = yield* proverChecks(command, { witnesses, unbound, l1 })
+      yield* Effect.provideContext(report(document, checks, json), Context.add(files, Purse, purse))
     },
     Effect.scoped,
     Effect.provide(RemoteLedger.layerHttp)

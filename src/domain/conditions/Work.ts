@@ -3,6 +3,7 @@
  */
 import { Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
+import { shortAmount } from "../AmountText.ts"
 import { WitnessFileRef } from "../BlockWitness.ts"
 import { Address } from "../Hash.ts"
 import { shellCommand } from "../ShellCommand.ts"
@@ -67,6 +68,22 @@ export const workConditions = {
       "Check this host's memory and disk, its proving keys, and the external prover if it has one. " +
       "A ledger that serves wrong witnesses can have the same effect. The host keeps trying, and `lignum jobs list` " +
       `shows at which block. ${tellTheTeam}`
+  }),
+  ProofServiceFailing: kind({
+    severity: "blocking",
+    after: "30 seconds",
+    expires: "10 minutes",
+    meaning: "The service from which the node buys its proofs makes none: it is down, refuses, gets no bids, or the balance there is empty.",
+    facts: { reason: Schema.String },
+    message: ({ reason }) => `the node cannot buy proofs: ${reason}`,
+    cure: () => "Fix what the reason names, or ask the service. The node tries again every minute, and buys no proof twice."
+  }),
+  ProofBudgetSpent: kind({
+    severity: "warning",
+    meaning: "The proofs that the node has bought in the last 24 hours leave too little of its budget for another.",
+    facts: { cost: Schema.BigIntFromString, left: Schema.BigIntFromString },
+    message: ({ cost, left }) => `the node buys no more proofs: the next would cost ${shortAmount(cost)}, and its budget has ${shortAmount(left)} left`,
+    cure: () => "Raise `buying.dailyBudget`, or wait. The node goes on when its purchases are a day old."
   }),
   CheckpointTooFar: kind({
     severity: "blocking",

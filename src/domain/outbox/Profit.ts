@@ -1,5 +1,6 @@
 /**
- * Adds up a prover's profit: what L1 has credited, less the gas of the node's transactions. Pure.
+ * Adds up a prover's profit: what L1 has credited, less the gas of the node's transactions and the proofs that it
+ * has bought. Pure.
  *
  * The store's other records cannot tell the profit. `earnings` lacks the credits from other provers' updates, and
  * `spendings` counts more than a receipt says, to guard the budget. L1's total credit cannot serve as it is, either:
@@ -15,7 +16,7 @@ const Purpose = Schema.Literals(["updates", "redundant", "claims", "cancelled", 
 export type Purpose = typeof Purpose.Type
 
 /** An hour or a day in UTC, with what the node learned in it. */
-const Period = Schema.Struct({ start: Schema.Int, credited: Amount, gas: Amount })
+const Period = Schema.Struct({ start: Schema.Int, credited: Amount, gas: Amount, proofs: Schema.optionalKey(Amount) })
 type Period = typeof Period.Type
 
 export const Profit = Schema.Struct({
@@ -23,6 +24,8 @@ export const Profit = Schema.Struct({
   /** With refunds of gas. */
   credited: Amount,
   gas: Schema.Record(Purpose, Amount),
+  /** What proofs from a service have cost, or may still cost. Absent if the node has bought none. */
+  proofs: Schema.optionalKey(Amount),
   /** The account's transactions whose gas is not counted, such as those of `lignum claim` or a wallet. */
   uncounted: Schema.Int,
   /** Whether the node has skipped events of L1. A credit that was claimed during that gap is not counted. */
@@ -61,11 +64,12 @@ export const openBook = (since: number): ProfitBook => {
 
 export const totalGas = ({ gas }: Profit): bigint => Object.values(gas).reduce((sum, paid) => sum + paid)
 
-const withHistory = (profit: Profit, now: number, credited: bigint, gas: bigint): Profit => {
+const withHistory = (profit: Profit, now: number, credited: bigint, gas: bigint, proofs = 0n): Profit => {
   const add = (periods: ReadonlyArray<Period>, length: number, most: number): ReadonlyArray<Period> => {
     const start = now - now % length
-    const known = periods.find((period) => period.start === start) ?? { start, credited: 0n, gas: 0n }
-    const sum = { start, credited: known.credited + credited, gas: known.gas + gas }
+    const known: Period = periods.find((period) => period.start === start) ?? { start, credited: 0n, gas: 0n }
+    const bought = proofs === 0n ? {} : { proofs: (known.proofs ?? 0n) + proofs }
+    const sum = { ...known, credited: known.credited + credited, gas: known.gas + gas, ...bought }
     return [...periods.filter((period) => period !== known), sum].slice(-most)
   }
   return { ...profit, hours: add(profit.hours, day / 24, kept.hours), days: add(profit.days, day, kept.days) }
@@ -82,6 +86,12 @@ export const withTotals = (book: ProfitBook, totals: Totals, now: number): Profi
   const credited = !isGap ? totals.credited - before.credited : grown > 0n ? grown : 0n
   const sums = { ...profit, credited: profit.credited + credited, hasGap: profit.hasGap || isGap }
   return { ...book, totals, profit: withHistory(sums, now, credited, 0n) }
+}
+
+/** Counts a purchase of a proof. Its correction may be negative. */
+export const withProofs = (book: ProfitBook, cost: bigint, now: number): ProfitBook => {
+  const { profit } = book
+  return cost === 0n ? book : { ...book, profit: withHistory({ ...profit, proofs: (profit.proofs ?? 0n) + cost }, now, 0n, 0n, cost) }
 }
 
 export interface Payment extends Pick<Spending, "kind" | "nonce" | "outcome"> {

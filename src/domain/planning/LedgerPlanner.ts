@@ -2,7 +2,7 @@
  * Plans over a ledger whose blocks arrive, are replaced (CP-4) and are settled. It keeps blocks, proofs and running work consistent. It is
  * pure: the tree planner provides the facts and executes the result.
  */
-import { BlockNumber, ProverPrice, Wei } from "../Amount.ts"
+import { BlockNumber, type ProverPrice } from "../Amount.ts"
 import type { Assignment } from "../contracts/Assignment.ts"
 import type { Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
@@ -12,8 +12,10 @@ import { BlockRef, type Header } from "../Block.ts"
 import type { Piece } from "../forest/Forest.ts"
 import { type Address, BlockHash, toHex32 } from "../Hash.ts"
 import type { Proof, Statement } from "../Proof.ts"
-import { type PassedOver, passesOver, type PricedBlock, type WorkPolicy } from "./ReservationPrice.ts"
+import type { PricedBlock, WorkPolicy } from "./ReservationPrice.ts"
 import { type Atom, type AtomKey, atomKey, type BlockAtom, type MergeParts, type Range } from "./Atom.ts"
+import type { Prices } from "./Buying.ts"
+import { Earnings } from "./Earnings.ts"
 import { Filling, type UpdateRule } from "./Filling.ts"
 import { type Idle, idleBeside } from "./Idle.ts"
 import { type ProvingHosts, workersFor } from "./OwnWorkers.ts"
@@ -45,6 +47,8 @@ export interface LedgerPlannerSettings {
   readonly beyondStop?: number | undefined
   /** Default: an update waits for no further block. */
   readonly updates?: UpdateRule | undefined
+  /** Whether the node pays for each proof that it begins (OC-8). */
+  readonly buys?: boolean | undefined
 }
 
 const usualSharing = sharingOf(defaultParameters, true)
@@ -93,7 +97,7 @@ export interface LedgerPlan {
 const explained = 32
 
 /** The reasons for skipping that may end at any moment: a peer's claim ages, a bonus grows, the operator reprices. */
-const drifting: ReadonlyArray<Reason["_tag"]> = ["LeftTo", "InFlight", "DoesNotPay"]
+const drifting: ReadonlyArray<Reason["_tag"]> = ["LeftTo", "InFlight", "DoesNotPay", "NotBought"]
 
 /** The milliseconds after which such a reason is judged again. */
 const driftStep = 1_000
@@ -108,26 +112,17 @@ export class LedgerPlanner {
   readonly #planner: Planner<KnownProof>
   readonly #sharing: Sharing
   readonly #filling: Filling
+  readonly #earnings: Earnings
   #tip = nowhere
   #head = nowhere
   /** The ledger's known blocks beyond the tip. */
   readonly #blocks = new Map<number, OpenBlock>()
-  /** When L1 registered the checkpoints beyond the tip, oldest first. */
-  #registered: ReadonlyArray<RegisteredCheckpoint> = []
   /** Stored proofs by the hash of their last block, for blocks that the ledger has not delivered yet or has replaced (CP-4). */
   #stored = new Map<BlockHash, ReadonlyArray<Proof>>()
   readonly #quarantined = new Map<AtomKey, QuarantinedWork>()
   #hosts: ProvingHosts = { capacity: 1 }
   /** The hosts' workers that the planner counts on. */
   #workers = 1
-  /** The price at the last decision, in wei per prover gas. */
-  #reservationPrice = ProverPrice.make(0n)
-  /** What the protocol reserve has for bonuses, in wei. */
-  #reserve: bigint | undefined
-  /** What the settlement fund has for small pots, in wei. */
-  #fund: bigint | undefined
-  /** L1 time of the last decision in seconds. */
-  #second = 0n
   /** The milliseconds by which the time of day is ahead of the `now` that the planner is given. L1's times need it. */
   skew = 0
 
@@ -135,8 +130,13 @@ export class LedgerPlanner {
   constructor(settings: LedgerPlannerSettings, now: number) {
     this.#settings = settings
     this.#filling = new Filling(settings.updates)
+    const earnings = this.#earnings = new Earnings(settings.pay, {
+      tip: () => this.#tip.number,
+      at: (number) => this.#blocks.get(number)!.priced,
+      substitutes: (number) => this.#sharing.substitutes(number)
+    })
     const lateOnL1 = (number: number): number | undefined => {
-      const since = this.#registeredAt(number)
+      const since = earnings.registeredAt(number)
       return since === undefined ? undefined : 1_000 * (Number(since) + settings.pay.bonus.targetLag) - this.skew
     }
     const progress = {
@@ -154,7 +154,8 @@ export class LedgerPlanner {
         runBlocks: () => sharing.leaders?.rules.updateBlocks ?? settings.sharing?.fullUpdate,
         peers: settings.peers,
         rules: settings.rules,
-        passesOver: (number) => this.#passesOver(number),
+        passesOver: (number) => earnings.passesOver(number),
+        buys: settings.buys,
         isQuarantined: (work) => this.#quarantineOf(work)?.isDue === false,
         own: {
           exist: () => sharing.hasOwnBlocks,
@@ -162,7 +163,7 @@ export class LedgerPlanner {
           insistsOn: (atom, at) => sharing.insistsOn(atom, at),
           firstTo: (tip) => sharing.leaders?.ownFirstTo(tip) ?? tip + settings.maxLeaves
         },
-        leaves: (atom, at) => this.#behindStop(atom) ?? sharing.obstacle(atom, at),
+        leaves: (atom, at) => this.#behindStop(atom) ?? sharing.obstacle(atom, at) ?? (this.#hasBlocksOf(atom) ? earnings.whyNotBuy(atom) : undefined),
         isPreferred: (atom, prover, at) => sharing.isLedBy(prover, atom, at),
         // Others help a leader only when it is late.
         slackOf: (number, at) => sharing.leaders === undefined ? this.#filling.slackOf(number, this.#planner.forest, at) : 0
@@ -289,7 +290,7 @@ export class LedgerPlanner {
 
   /** Sets the registered checkpoints beyond the tip, oldest first. The age of blocks is counted from their registration (RW-6). */
   register(checkpoints: ReadonlyArray<RegisteredCheckpoint>): void {
-    this.#registered = checkpoints
+    this.#earnings.registered = checkpoints
   }
 
   /**
@@ -341,8 +342,27 @@ export class LedgerPlanner {
 
   /** Updates what the protocol reserve and the settlement fund have, in wei (RW-6, RW-11). */
   setReserve(amount: bigint | undefined, fund?: bigint): void {
-    this.#reserve = amount
-    this.#fund = fund
+    this.#earnings.reserve = amount
+    this.#earnings.fund = fund
+  }
+
+  /** Updates the budget and the prices of a node that buys its proofs (OC-8). */
+  setPrices(prices: Prices | undefined): void {
+    this.#earnings.prices = prices
+  }
+
+  /** What an atom's proof would earn if its blocks were settled now, in wei. */
+  worthOf(atom: Atom): bigint {
+    return this.#hasBlocksOf(atom) ? this.#earnings.worthOf(atom) : 0n
+  }
+
+  /** Whether the node cannot afford to buy an atom's proof. */
+  declines(atom: Atom): boolean {
+    return this.#hasBlocksOf(atom) && this.#earnings.whyNotBuy(atom) !== undefined
+  }
+
+  #hasBlocksOf({ from, to }: Range): boolean {
+    return this.#blocks.has(from + 1) && this.#blocks.has(to)
   }
 
   /** Skips work whose job is quarantined (ND-4). Returns how often in a row that has happened. */
@@ -391,8 +411,8 @@ export class LedgerPlanner {
 
   /** Decides what to stop and to start now. Price changes do not stop running work (OC-3, OC-4). */
   decide(now: number, reservationPrice: ProverPrice): LedgerPlan {
-    this.#second = BigInt(Math.floor((now + this.skew) / 1_000))
-    this.#reservationPrice = reservationPrice
+    this.#earnings.second = BigInt(Math.floor((now + this.skew) / 1_000))
+    this.#earnings.reservationPrice = reservationPrice
     for (const proof of this.#sharing.release(this.#planner.usualTime, now)) this.#admit(proof, makerOf(proof), now)
     this.#countWorkers()
     const { start, stop } = this.#planner.decide(now)
@@ -428,7 +448,7 @@ export class LedgerPlanner {
       ...share && { share },
       provers: planner.members(now),
       elsewhere: planner.elsewhere.map(({ prover, ...range }) => ({ prover, ...blockNumbers(range) })),
-      reservationPrice: this.#reservationPrice,
+      reservationPrice: this.#earnings.reservationPrice,
       running: planner.running.map(({ atom, reason, since }: RunningAtom<KnownProof>) => ({ ...blockNumbers(atom), since, reason })),
       next: next.map(({ atom, reason, take }) => ({ ...blockNumbers(atom), take, reason })),
       passedOver: next.flatMap(({ atom: { to }, reason }) =>
@@ -461,7 +481,7 @@ export class LedgerPlanner {
   get #heaviest(): ReadonlyArray<KnownProof> {
     const { forest } = this.#planner
     const heaviest = forest.heaviest(this.#settings.maxLeaves)
-    const newest = this.#registered.at(-1)?.number
+    const newest = this.#earnings.registered.at(-1)?.number
     if (newest === undefined || heaviest[0] === undefined || heaviest[0].to <= newest) return heaviest
     const settlable = forest.heaviestTo(newest)
     return settlable.length === 0 ? heaviest : settlable
@@ -485,24 +505,5 @@ export class LedgerPlanner {
       if (this.#planner.progressOf(work) !== "done") return { _tag: "BeyondStop", block: work.to }
     }
     return undefined
-  }
-
-  #registeredAt(number: number): bigint | undefined {
-    return this.#registered.find((checkpoint) => checkpoint.number >= number)?.registeredAt
-  }
-
-  /** Seconds since the first checkpoint at or beyond a block was registered. */
-  #ageOf(number: number): bigint | undefined {
-    const since = this.#registeredAt(number)
-    return since === undefined || since > this.#second ? undefined : this.#second - since
-  }
-
-  #passesOver(number: number): PassedOver | undefined {
-    const reserve = this.#reserve === undefined ? undefined : { amount: this.#reserve, tip: this.#tip.number }
-    const fund = this.#fund === undefined ? undefined : { amount: this.#fund, tip: this.#tip.number }
-    const policy = { ...this.#settings.pay, reservationPrice: this.#reservationPrice, reserve, fund }
-    const { priced } = this.#blocks.get(number)!
-    if (!this.#sharing.substitutes(number)) return passesOver(priced, this.#ageOf(number), policy)
-    return passesOver({ ...priced, proverFees: Wei.make(0n) }, this.#ageOf(number), { ...policy, minPot: 0n })
   }
 }

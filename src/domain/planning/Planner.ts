@@ -43,6 +43,8 @@ export interface PlannerSettings {
   readonly isPreferred?: (atom: Atom, prover: Address, now: number) => boolean
   /** The milliseconds for which a block can wait without delaying its update. */
   readonly slackOf?: (number: number, now: number) => number
+  /** Whether the node pays for each proof that it begins (OC-8). */
+  readonly buys?: boolean | undefined
 }
 
 /** An atom that this node works on. */
@@ -376,6 +378,11 @@ export class Planner<P extends Piece> {
     this.#rendezvous = new Rendezvous(members)
   }
 
+  /** A host buys a proof once the grace period has passed. */
+  #isPaidFor({ since }: RunningAtom<P>, now: number): boolean {
+    return this.#settings.buys === true && now - since > this.#rules.grace
+  }
+
   /** A trial goes on beside another prover's proof: see `Trials.ts`. */
   #whyToStop(running: RunningAtom<P>, now: number): Stopped | undefined {
     const { atom, reason, since } = running
@@ -383,7 +390,9 @@ export class Planner<P extends Piece> {
       const isLate = reason._tag === "Helps" && reason.overtakes && isMuchLater(now - since, this.#peers.expected(atom), this.#rules.grace)
       return this.#yields(running, now) || (isLate && this.#peers.isJustHard(atom, reason.holder)) ? "yielded" : undefined
     }
-    if (!isTrial(running) || atom.from < this.forest.tip) return "superseded"
+    // A first proof that is paid for shows the node's pace, so that it buys no further one in vain.
+    const measures = isTrial(running) || (this.usualTime === undefined && this.#isPaidFor(running, now))
+    if (!measures || atom.from < this.forest.tip) return "superseded"
     if (this.usualTime === undefined) return undefined
     const soonest = Math.min(...this.#members.map(({ prover }) => this.#peers.expected(atom, prover)))
     return now - since > nearEqual * soonest ? "superseded" : undefined
@@ -397,6 +406,7 @@ export class Planner<P extends Piece> {
     // A peer knows only the time of this node's hint. If each compared that with its own start, both could be first.
     const me = { prover: this.#settings.me.prover, since: Math.max(this.#announcedAt.get(running) ?? since, since) }
     const { grace } = this.#rules
+    if (this.#isPaidFor(running, now)) return false
     const isAsGood = ({ endsAt, prover }: Claim): boolean => {
       if (this.#settings.isPreferred?.(atom, prover, now)) return true
       return this.#peers.countsAsMuch(prover) && !isMuchLater(endsAt - since, this.#peers.expected(atom), grace)
@@ -439,7 +449,7 @@ export class Planner<P extends Piece> {
       grace: this.#rules.grace,
       provers: () => this.#provers(now, makesWay),
       needsTrial: (fastest, atom) => {
-        if (this.running.length > 0 || !this.#trials.isDue(fastest, now)) return false
+        if (this.#settings.buys || this.running.length > 0 || !this.#trials.isDue(fastest, now)) return false
         return !this.#peers.claims(atom, now).some(({ prover }) => isPreferred?.(atom, prover, now))
       },
       atoms: (horizon) => this.#open.next(horizon, this.#rendezvous.capacity),

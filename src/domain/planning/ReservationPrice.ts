@@ -3,7 +3,7 @@
  */
 import { type BlockNumber, cappedWei, type ProverGas, type ProverPrice, Wei } from "../Amount.ts"
 import { topUpDue } from "../contracts/MarketRules.ts"
-import { ageBonus, type BonusRule, type RewardShares, splitPot } from "../contracts/Rewards.ts"
+import { ageBonus, type BonusRule, type PotSplit, type RewardShares, splitPot } from "../contracts/Rewards.ts"
 
 /** The data of a block that determines its pay. */
 export interface PricedBlock {
@@ -55,6 +55,13 @@ const coveredTopUp = ({ number, proverFees }: PricedBlock, { fund, minPot = 0n }
   return left >= topUp ? topUp : left > 0n ? left : 0n
 }
 
+const splitOf = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): PotSplit => {
+  const { number, proverFees } = block
+  const pot = Wei.make(proverFees + coveredTopUp(block, policy))
+  const bonus = age === undefined ? 0n : coveredBonus(number, ageBonus(policy.bonus, age), policy)
+  return splitPot(pot, policy.shares, policy.mergeWork, Wei.make(bonus))
+}
+
 /**
  * The pay of a block's prover if the block were settled now: its share of the fees, and of the top-up and the bonus
  * as far as the fund and the reserve have them.
@@ -62,12 +69,12 @@ const coveredTopUp = ({ number, proverFees }: PricedBlock, { fund, minPot = 0n }
  * @param age seconds since L1 registered the first checkpoint at or after the block; undefined if there is none
  */
 export const leafPay = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): Wei => {
-  const { number, proverFees } = block
-  const pot = Wei.make(proverFees + coveredTopUp(block, policy))
-  const bonus = age === undefined ? 0n : coveredBonus(number, ageBonus(policy.bonus, age), policy)
-  const split = splitPot(pot, policy.shares, policy.mergeWork, Wei.make(bonus))
+  const split = splitOf(block, age, policy)
   return Wei.make(split.leaf + split.bonus)
 }
+
+/** What a block would add to the pay for merges. */
+export const mergePay = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): Wei => splitOf(block, age, policy).merge
 
 /** Returns the block with its pay and its price if the pay is too low, and undefined otherwise. */
 export const passesOver = (block: PricedBlock, age: bigint | undefined, policy: WorkPolicy): PassedOver | undefined => {

@@ -7,6 +7,7 @@ import type { Piece } from "../forest/Forest.ts"
 import { Address } from "../Hash.ts"
 import type { PassedOver } from "./ReservationPrice.ts"
 import { type Atom, type Range } from "./Atom.ts"
+import { Declined, explainDeclined } from "./Buying.ts"
 import type { Job, Workers } from "./Forecast.ts"
 import type { Claim } from "./Peers.ts"
 import type { Rendezvous } from "./Rendezvous.ts"
@@ -48,6 +49,8 @@ export const Reason = Schema.TaggedUnion({
   LeftTo: { holder: Address, slowness: Schema.optionalKey(Schema.Finite) },
   /** Skipped: its pay is below the reservation price. Both are in wei. */
   DoesNotPay: { pays: Wei, asked: Wei },
+  /** Skipped: the node buys its proofs, and cannot afford this one (OC-8). */
+  NotBought: { why: Declined },
   /** Skipped: it is quarantined (ND-4). */
   Quarantined: {},
   /** Skipped: it is more than an update beyond a quarantined block, which the tip cannot pass. */
@@ -90,6 +93,8 @@ export const explain = (reason: Reason): string => {
       return `it is left to ${reason.holder}, because this node's proofs take at least ${reason.slowness} times as long`
     case "DoesNotPay":
       return `it pays ${shortAmount(reason.pays)}, and the reservation price is ${shortAmount(reason.asked)}`
+    case "NotBought":
+      return explainDeclined(reason.why)
     case "Quarantined":
       return "it waits in quarantine for its next attempt"
     case "BeyondStop":

@@ -6,6 +6,7 @@ import { BlockNumber } from "../Amount.ts"
 import { Address } from "../Hash.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 import { explainOutbox, OutboxActivity } from "../outbox/Activity.ts"
+import { Declined, explainDeclined } from "../planning/Buying.ts"
 import { explainNoUpdate, NoUpdate } from "./UpdatePlan.ts"
 import { blockUnit, runText, type Unit } from "../BatchWords.ts"
 
@@ -28,6 +29,8 @@ export const Waiting = Schema.Union([
     AnotherProversRun: { ...blocks, leader: Address, until: Schema.Finite },
     /** The price does not cover this node's cost, and flags count only while blocks wait (FM-7). In millionths. */
     AwaitsRaise: { ...blocks, multiplier: Schema.BigIntFromString },
+    /** The node buys its proofs, and cannot afford the one for L1 (OC-8). */
+    NotBought: { ...blocks, why: Declined },
     /** The provers that are drawn before this one have a head start; it ends at a time in milliseconds since 1970. */
     OthersGoFirst: { ...blocks, until: Schema.Finite }
   })
@@ -68,6 +71,8 @@ export const explainActivity = (activity: Activity, unit: Unit = blockUnit): str
     case "AwaitsRaise":
       return `holds ${runText(activity, unit)} back: the price is too low for this node, ` +
         `and flags count only while ${unit.many} wait`
+    case "NotBought":
+      return `waits with the proof of ${runText(activity, unit)} for L1: ${explainDeclined(activity.why)}`
     case "OthersGoFirst":
       return `lets others go first with ${runText(activity, unit)}`
     case "Assembling":

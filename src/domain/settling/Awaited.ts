@@ -74,6 +74,7 @@ const cures = {
   node: "Read the log, and fix what it names. If it names nothing, restart the node and report the case.",
   proof: "Check the host and its prover: `lignum jobs list` shows the attempts. `proving.timeLimit` ends a proof that hangs.",
   price: "Lower `work.reservationPrice`, or wait until the proof pays more or another prover makes it.",
+  buying: "Raise `buying.dailyBudget` if it is spent. To buy proofs that cost more than they earn, set `buying.atLoss`.",
   raise: "Too few provers flag. The node settles again before turns begin. If `flagging.provingCost` is too high, lower it.",
   ledger: "Check that `ledger` in the configuration names a ledger that is in sync.",
   transaction: "Look up the node's account on L1, and check the L1 providers and the limits in `settling`.",
@@ -130,6 +131,7 @@ const forProof = (facts: WaitFacts): Awaited => {
   }
   const why = planner.next.find(({ from, to }) => from === tip && to === block)?.reason
   if (why?._tag === "DoesNotPay") return awaited("price", limits.others, `${lacking}: ${explain(why)}`, cures.price)
+  if (why?._tag === "NotBought") return awaited("buying", limits.others, `${lacking}: ${explain(why)}`, cures.buying)
   if (why?._tag === "AssignedTo" || why?._tag === "LedBy" || why?._tag === "StandsBack") {
     // That wait ends by itself.
     const allowed = facts.now < why.until + limits.node ? Infinity : limits.node
@@ -179,6 +181,8 @@ export const awaitedBy = (facts: WaitFacts): Awaited => {
       return now < activity.until ? awaited("head start", Infinity, said, cures.others) : forSettler(facts)
     case "AwaitsRaise":
       return awaited("raise", facts.raiseTime, `${said}, but no raise comes`, cures.raise, Number(activity.multiplier))
+    case "NotBought":
+      return awaited("buying", patience + limits.others, said, cures.buying)
     case "RacingDisabled":
       return awaited("race", raceLength + forRival, said, cures.others)
     case "AnotherProversTurn":

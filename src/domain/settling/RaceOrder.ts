@@ -73,6 +73,12 @@ export const leastHeadStart = (parameters: WithMarket, given: number | undefined
  */
 export const scaledHeadStart = (least: number, assemblyTime: number, patience: number): number => least + Math.min(2 * assemblyTime, patience)
 
+/**
+ * How much longer a node waits if it pays for each proof, and a rival is faster. That rival's head start is too short
+ * for this node, so it would overtake even from the last place. All times are in milliseconds.
+ */
+export const waitForFaster = (rivalsPace: number, patience: number): number => patience + 4 * rivalsPace
+
 /** The moment from which a node's head starts count, for the tip that its update continues. */
 export interface Readiness extends FirstSeen {
   /** Whether the price of gas has held the update back since then. */

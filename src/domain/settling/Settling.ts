@@ -12,7 +12,7 @@ import type { Proof } from "../Proof.ts"
 import { allowedFrom, type Lead } from "../contracts/Lead.ts"
 import { hasFund, rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
-import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind, startsInRun } from "./RaceOrder.ts"
+import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind, startsInRun, waitForFaster } from "./RaceOrder.ts"
 import { nextHold, type RaiseHold } from "./RaiseHold.ts"
 import { type NoUpdate, planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
 import { bountyAt } from "../contracts/Turns.ts"
@@ -65,6 +65,8 @@ export interface SettlingFacts {
   readonly absent?: ReadonlySet<Address> | undefined
   /** The price's multiplier in millionths, if this node wants it raised: see `wantsRaise` (FM-7). */
   readonly wantsRaiseOf?: bigint | undefined
+  /** For a node that buys its proofs: the pace of a rival that would overtake its proof for L1, in milliseconds (OC-8). */
+  readonly outrunBy?: number | undefined
 }
 
 /** What stays the same while a node runs. Times are in milliseconds. */
@@ -297,7 +299,8 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   }
   const racers = absent === undefined ? provers : new Set([...provers].filter((prover) => !absent.has(prover)))
   const starts = startsBehind(me, tip.hash, racers) + startsYielded(parameters, before.lostRaces, racers.size, now)
-  const until = Math.ceil(ready.at + startsInRun(lead, me, starts, absent) * headStartOf(before, policy, atAnyPrice))
+  const yielded = isDesignated || facts.outrunBy === undefined ? 0 : waitForFaster(facts.outrunBy, patience)
+  const until = Math.ceil(ready.at + startsInRun(lead, me, starts, absent) * headStartOf(before, policy, atAnyPrice) + yielded)
   const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const
   const submit = { _tag: "Submit", plan, open, terms: terms.success, ...led && { waits: led } } as const
   const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready, revertible })

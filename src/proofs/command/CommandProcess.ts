@@ -1,15 +1,27 @@
 /**
  * One process of a command that speaks protocol 2, from its start to its end.
  */
-import { Deferred, Duration, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
+import { Clock, Deferred, Duration, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
 import { SteadyTime } from "../../platform/time/SteadyTime.ts"
-import type { OnProgress } from "../ProofSystem.ts"
+import type { OnProgress, ProvingFailed } from "../ProofSystem.ts"
+import { Purse } from "../Purse.ts"
 import type { CommandSettings } from "./CommandProver.ts"
 import { Conversation } from "./Conversation.ts"
-import { type Answer, cancelLine, type Progress, type Request, requestLine, type Role, startLine } from "./Messages.ts"
-import { limitOfRequest } from "./RequestLimit.ts"
+import {
+  type Answer,
+  cancelLine,
+  type Progress,
+  type PurchaseLine,
+  type Ready,
+  type Request,
+  requestLine,
+  type Role,
+  startLine,
+  storedLine
+} from "./Messages.ts"
+import { limitOfRequest, WhyCancelled } from "./RequestLimit.ts"
 
 /** The process gives no more answers. */
 export class ProcessLost extends Schema.TaggedError<ProcessLost>()("ProcessLost", {
@@ -27,11 +39,13 @@ export interface ProcessOptions extends CommandSettings {
 }
 
 export interface CommandProcess {
+  /** Its answer to `start`. */
+  readonly ready: Ready
   /**
    * Returns the answer, or undefined if the process takes no more requests. Interrupting it cancels the
    * request, and waits until the process has answered or is lost.
    */
-  readonly ask: (request: Request, onProgress: OnProgress) => Effect.Effect<Answer | undefined, ProcessLost>
+  readonly ask: (request: Request, onProgress: OnProgress) => Effect.Effect<Answer | undefined, ProcessLost | ProvingFailed>
   /** Makes the process take no more requests. */
   readonly retire: () => void
   /** Succeeds when the process has answered its last request. */
@@ -45,6 +59,9 @@ const timeToEnd = "2 seconds"
 
 /** After this time without `ready`, the log says what the node waits for. */
 const slowStart = "20 seconds"
+
+/** A request's deadline is this part of its time limit, so that a command can fail one request before all are lost. */
+const deadlineShare = 0.9
 
 const shown = ({ progress, stage = "proving" }: Progress): Parameters<OnProgress>[0] => ({
   fraction: Math.min(Math.max(progress, 0), 1),
@@ -111,28 +128,50 @@ export const startProcess = Effect.fnUntraced(function*(
   const open = Effect.fnUntraced(function*(request: Request) {
     const answer = yield* Deferred.make<Answer>()
     const progress = yield* Queue.sliding<Progress>(1)
+    const purchases = yield* Queue.unbounded<PurchaseLine>()
     const limit = yield* limitOfRequest({ keys, timeouts }, request.request)
+    // A job also verifies proofs, and that costs nothing.
+    const purse = role === "prove" ? yield* Purse : Purse.defaultValue()
+    const deadline = Math.ceil(((yield* Clock.currentTimeMillis) + deadlineShare * Duration.toMillis(limit.within)) / 1_000)
     if (Deferred.isDoneUnsafe(lost) || conversation.asked >= mostRequests) return undefined
+    let hasAdvanced = false
     const id = conversation.open(request.request, limit, {
       onAnswer: (message) => Deferred.doneUnsafe(answer, Exit.succeed(message)),
-      onProgress: (message) => Queue.offerUnsafe(progress, message)
+      onProgress: (message) => {
+        hasAdvanced ||= message.progress > 0
+        Queue.offerUnsafe(progress, message)
+      },
+      onPurchase: (message) => Queue.offerUnsafe(purchases, message)
     }, now())
-    send(requestLine(id, request))
-    return { id, answer: unlessLost(answer), nextProgress: Effect.map(Queue.take(progress), shown) }
+    send(requestLine({ id, deadline: Number.isSafeInteger(deadline) ? deadline : undefined, purchase: purse.latest() }, request))
+    const storeNext = Effect.gen(function*() {
+      const line = yield* Queue.take(purchases)
+      yield* "buy" in line ? purse.buy(line.buy, line.cost) : purse.correct(line.bought, line.cost)
+      send(storedLine(id))
+    })
+    /** A request that fails at its deadline needs more time at its next attempt. */
+    const conclude = Effect.fnUntraced(function*(last: Answer) {
+      if (last.cost !== undefined) yield* purse.correct(undefined, last.cost)
+      if (!("failed" in last) || hasAdvanced || (yield* Clock.currentTimeMillis) < 1_000 * deadline) return last
+      return { ...last, failed: `${last.failed.slice(0, 120)}, after nearly ${Duration.format(limit.within)}${limit.remark}` }
+    })
+    return { id, answer: unlessLost(answer), conclude, storeNext, nextProgress: Effect.map(Queue.take(progress), shown) }
   })
 
   const ask: CommandProcess["ask"] = (request, onProgress) =>
     Effect.acquireUseRelease(
       open(request),
-      (opened) =>
-        opened === undefined
-          ? Effect.undefined
-          : Effect.raceFirst(opened.answer, Effect.forever(Effect.flatMap(opened.nextProgress, onProgress))),
-      (opened) => {
-        if (opened === undefined || Deferred.isDoneUnsafe(lost) || !conversation.cancel(opened.id, now())) return Effect.void
-        send(cancelLine(opened.id))
-        return Effect.ignore(opened.answer)
-      }
+      Effect.fnUntraced(function*(opened) {
+        if (opened === undefined) return undefined
+        const showing = Effect.forever(Effect.flatMap(opened.nextProgress, onProgress))
+        return yield* opened.conclude(yield* Effect.raceAllFirst([opened.answer, showing, Effect.forever(opened.storeNext)]))
+      }),
+      Effect.fnUntraced(function*(opened) {
+        if (opened === undefined || Deferred.isDoneUnsafe(lost) || !conversation.cancel(opened.id, now())) return
+        send(cancelLine(opened.id, (yield* WhyCancelled)()))
+        // A database that takes no writes must not keep the host from stopping. The purchase then keeps its highest cost.
+        yield* Effect.ignore(Effect.flatMap(opened.answer, (last) => Effect.timeout(opened.conclude(last), "5 seconds")))
+      })
     )
 
   yield* Effect.forkScoped(Effect.catch(program.failure, ({ reason }) => Effect.sync(() => lose(reason))))
@@ -145,5 +184,5 @@ export const startProcess = Effect.fnUntraced(function*(
   yield* Effect.raceFirst(unlessLost(ready), Effect.andThen(Effect.delay(tellWaiting, slowStart), Effect.never))
   // The line after `ready` may have broken the protocol already.
   if (Deferred.isDoneUnsafe(lost)) return yield* Deferred.await(lost)
-  return { ask, retire, spent: unlessLost(spent), gone: Deferred.await(gone) }
+  return { ready: conversation.ready!, ask, retire, spent: unlessLost(spent), gone: Deferred.await(gone) }
 })

@@ -78,14 +78,18 @@ const claimOf = ({ parentHash, ...leaf }: BlockClaim): RangeClaim => rangeClaim(
 const rangeOf = ({ proof, statement }: BinaryBlock): ProvenRange => ({ statement: claimOf(statement), proof })
 
 const make = Effect.fn("CommandProofs.make")(function*(options: CommandOptions) {
-  const { manifest, prover: { encode, merge, prove, restart, verify } } = yield* openCommand(options)
+  const { manifest, prover: { encode, merge, prove, resident, restart, verify } } = yield* openCommand(options)
   const { maxBlocks, maxHeaders, maxProofBytes, memory, merges, system: id, verifyingKeys } = manifest
-  const limits = { id, verifyingKeys, workers: options.workers, maxBlocks, maxHeaders, maxProofBytes, memory }
+  // A command that stays running says how many proofs it makes at once, and `ResidentProver.ts` keeps to that.
+  const workers = resident === undefined ? options.workers : Number.MAX_SAFE_INTEGER
+  const limits = { id, verifyingKeys, workers, maxBlocks, maxHeaders, maxProofBytes, memory }
   // Each request has its limit (`RequestLimit.ts`), and one job or verification may make many.
   const timeLimits = { timeLimit: Duration.infinity, verifyLimit: Duration.infinity, usualTimes: proofTimesOf(manifest), gasPerSecond: manifest.gasPerSecond }
   const complete = (system: ProofSystem["Service"]): ProofSystem["Service"] => ({
     ...system,
     ...timeLimits,
+    capacity: options.workers + 1,
+    resident,
     restart: (part) => Effect.andThen(restart?.(part) ?? Effect.void, system.restart?.(part) ?? Effect.void)
   })
   if (merges && merge !== undefined) {

@@ -7,7 +7,7 @@ import type { Address, HexBytes } from "../../domain/Hash.ts"
 import { reserveMemory } from "../../platform/process/MachineMemory.ts"
 import type { MergingProver, ProvenRange } from "../MergedProofs.ts"
 import type { StatedMemory } from "../ProofMemory.ts"
-import type { OnProgress, ProvingFailed, SystemPart } from "../ProofSystem.ts"
+import type { OnProgress, ProvingFailed, Resident, SystemPart } from "../ProofSystem.ts"
 import type { Timeouts } from "./CommandManifest.ts"
 
 export interface CommandSettings {
@@ -26,7 +26,7 @@ export interface CommandSettings {
 
 /** Reserves the memory of a request until the scope closes. An update is already worth money, so its proof goes first. */
 export const awaitMemory = Effect.fnUntraced(function*(
-  { memory }: CommandSettings,
+  { memory }: Pick<CommandSettings, "memory">,
   kind: keyof StatedMemory,
   onProgress: OnProgress
 ): Effect.fn.Return<void, never, Scope.Scope> {
@@ -51,4 +51,6 @@ export interface CommandProver extends Pick<MergingProver, "prove" | "verify"> {
   readonly encode: (update: ProvenUpdate, onProgress: OnProgress) => Effect.Effect<HexBytes, ProvingFailed>
   /** Replaces a process once its requests are answered. Absent in protocol 1. */
   readonly restart?: (part: SystemPart) => Effect.Effect<void>
+  /** Absent in protocol 1. */
+  readonly resident?: Resident
 }

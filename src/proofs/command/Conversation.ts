@@ -5,13 +5,14 @@
 import { Duration, Option, Result, Schema } from "effect"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Timeouts } from "./CommandManifest.ts"
-import { type Answer, CommandLine, type Progress, type Request } from "./Messages.ts"
+import { type Answer, CommandLine, type Progress, type PurchaseLine, type Ready, type Request } from "./Messages.ts"
 import { manifestRemark, type RequestLimit } from "./RequestLimit.ts"
 
 /** Who waits for a request. */
 export interface Listener {
   readonly onAnswer: (answer: Answer) => void
   readonly onProgress: (progress: Progress) => void
+  readonly onPurchase: (line: PurchaseLine) => void
 }
 
 interface OpenRequest {
@@ -45,7 +46,7 @@ export class Conversation {
   readonly #open = new Map<number, OpenRequest>()
   #heardAt: number
   #asked = 0
-  #ready = false
+  #ready: Ready | undefined
 
   constructor({ keys, timeouts }: { readonly keys: string; readonly timeouts: Timeouts }, now: number) {
     this.#keys = keys
@@ -55,6 +56,11 @@ export class Conversation {
   }
 
   get isReady(): boolean {
+    return this.#ready !== undefined
+  }
+
+  /** Its answer to `start`. */
+  get ready(): Ready | undefined {
     return this.#ready
   }
 
@@ -88,7 +94,7 @@ export class Conversation {
       return Result.fail(`it wrote a line that is no message of docs/rollup/prover-protocol.md (logs belong on standard error): ${excerpt(line)}`)
     }
     if ("ready" in message) {
-      this.#ready = true
+      this.#ready ??= message
       return Result.void
     }
     if (message.id < 1 || message.id > this.#asked) return Result.fail(`it answered request ${message.id}, which was never made`)
@@ -100,6 +106,8 @@ export class Conversation {
       if (message.progress > request.furthest && request.cancelledAt === undefined) request.turnSince = now
       request.furthest = Math.max(request.furthest, message.progress)
       request.listener.onProgress(message)
+    } else if ("buy" in message || "bought" in message) {
+      request.listener.onPurchase(message)
     } else {
       this.#close(message.id, now)
       request.listener.onAnswer(message)
@@ -118,7 +126,7 @@ export class Conversation {
    * time of the oldest request runs.
    */
   get deadline(): Deadline | undefined {
-    if (!this.#ready) return this.#after(this.#startedAt, "start", "it was not ready within")[0]
+    if (!this.isReady) return this.#after(this.#startedAt, "start", "it was not ready within")[0]
     const [oldest] = this.#open.values()
     if (oldest === undefined) return undefined
     const { cancelledAt, kind, limit, turnSince } = oldest

@@ -4,14 +4,16 @@
  *
  * An answer is no sign of health. After one panic, a process may answer `failed` to every request, where a new one would work.
  */
-import { Deferred, Duration, Effect, Exit, type Scope } from "effect"
-import type { OnProgress } from "../ProofSystem.ts"
+import { Deferred, Duration, Effect, Exit, Latch, type Scope, Stream, SubscriptionRef } from "effect"
+import type { OnProgress, ProvingFailed, Resident } from "../ProofSystem.ts"
 import { type CommandProcess, type ProcessLost, type ProcessOptions, startProcess } from "./CommandProcess.ts"
-import type { Answer, Request } from "./Messages.ts"
+import type { Answer, Ready, Request } from "./Messages.ts"
 
-export interface KeptRunning {
+export interface KeptRunning extends Omit<Resident, "offers"> {
   /** Sends a request as soon as a process is ready. Fails if that process is lost, or does not start. */
-  readonly ask: (request: Request, onProgress: OnProgress) => Effect.Effect<Answer, ProcessLost>
+  readonly ask: (request: Request, onProgress: OnProgress) => Effect.Effect<Answer, ProcessLost | ProvingFailed>
+  /** The newest answer to `start`, then each further one. */
+  readonly readies: Stream.Stream<Ready>
   /** Gives later requests to a new process. The running one answers those that it has. */
   readonly restart: Effect.Effect<void>
 }
@@ -27,7 +29,9 @@ const pauseAfter = (losses: number): Duration.Duration => Duration.seconds(losse
 
 export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions): Effect.fn.Return<KeptRunning, never, Scope.Scope> {
   const { role, system } = options
-  const needed = yield* Deferred.make<void>()
+  const needed = yield* Latch.make()
+  const newest = yield* SubscriptionRef.make<Ready | undefined>(undefined)
+  let askers = 0
   /** The running process, or the next one. */
   let current = Deferred.makeUnsafe<CommandProcess, ProcessLost>()
   /** Processes that were lost since the last answer. */
@@ -45,6 +49,7 @@ export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions):
     })
     if (Exit.isFailure(started)) yield* retire
     else ready = { process: started.value, failures: 0 }
+    if (ready !== undefined) yield* SubscriptionRef.set(newest, ready.process.ready)
     yield* Deferred.done(waiting, started)
     yield* Effect.ensuring((yield* started).spent, retire)
   }))
@@ -55,11 +60,11 @@ export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions):
     return Effect.andThen(Effect.logWarning(`the command of ${system} that is to ${role} starts again ${when}: ${reason}`), Effect.sleep(pause))
   }
 
-  yield* Effect.forkScoped(Effect.andThen(Deferred.await(needed), Effect.forever(Effect.catch(runOne, backOff))))
+  yield* Effect.forkScoped(Effect.forever(Effect.andThen(needed.await, Effect.catch(runOne, backOff))))
 
   const count = (process: CommandProcess, answer: Answer): Effect.Effect<void> => {
     losses = 0
-    if (ready?.process !== process) return Effect.void
+    if (ready?.process !== process || "unavailable" in answer) return Effect.void
     ready.failures = "failed" in answer ? ready.failures + 1 : 0
     if (ready.failures !== mostFailures) return Effect.void
     process.retire()
@@ -67,7 +72,7 @@ export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions):
   }
 
   const ask: KeptRunning["ask"] = Effect.fnUntraced(function*(request, onProgress) {
-    yield* Deferred.succeed(needed, undefined)
+    yield* needed.open
     for (;;) {
       const running = yield* Deferred.await(current)
       // Strangers choose what a verifier gets, so a loss after a request must not lengthen its pauses.
@@ -78,5 +83,13 @@ export const keptRunning = Effect.fnUntraced(function*(options: ProcessOptions):
     }
   })
 
-  return { ask, restart: Effect.sync(() => ready?.process.retire()) }
+  const restart = Effect.sync(() => ready?.process.retire())
+  const [enter, leave] = [Effect.sync(() => askers++), Effect.sync(() => askers--)]
+  return {
+    ask: (request, onProgress) => Effect.acquireUseRelease(enter, () => ask(request, onProgress), () => Effect.asVoid(leave)),
+    restart,
+    readies: Stream.filter(SubscriptionRef.changes(newest), (each) => each !== undefined),
+    wake: Effect.asVoid(needed.open),
+    release: Effect.suspend(() => askers > 0 ? Effect.void : Effect.andThen(needed.close, restart))
+  }
 })

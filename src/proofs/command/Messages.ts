@@ -1,9 +1,10 @@
 /**
  * The lines of command protocol 2 (`docs/rollup/prover-protocol.md`).
  */
-import { Schema } from "effect"
+import { Effect, Schema } from "effect"
 import { Header } from "../../domain/Block.ts"
 import { Address, Bytes32 } from "../../domain/Hash.ts"
+import { Wei } from "../../domain/Amount.ts"
 import { RangeClaim } from "../MergedProofs.ts"
 import { LocalWitness } from "./LocalWitness.ts"
 
@@ -42,27 +43,61 @@ export type Request = typeof Request.Type
 
 const encodeRequest = Schema.encodeSync(Schema.toCodecJson(Request))
 
-export const startLine = (role: Role, workers: number): string => JSON.stringify({ request: "start", protocol: 2, role, workers })
+export const startLine = (role: Role, workers: number): string => {
+  return JSON.stringify({ request: "start", protocol: 2, role, workers, purchases: true })
+}
 
-export const requestLine = (id: number, request: Request): string => JSON.stringify({ id, ...encodeRequest(request) as object })
+/** The fields that every request can have. */
+export interface RequestTerms {
+  readonly id: number
+  /** In seconds since 1970. */
+  readonly deadline: number | undefined
+  /** The text of the newest purchase for this proof. */
+  readonly purchase: string | undefined
+}
 
-export const cancelLine = (id: number): string => JSON.stringify({ id, request: "cancel" })
+export const requestLine = (terms: RequestTerms, request: Request): string => JSON.stringify({ ...terms, ...encodeRequest(request) as object })
+
+/** `unneeded`: no host will ask for this proof again. `interrupted`: one may, so an order at a service should stay. */
+export type CancelReason = "unneeded" | "interrupted"
+
+export const cancelLine = (id: number, reason: CancelReason): string => JSON.stringify({ id, request: "cancel", reason })
+
+export const storedLine = (id: number): string => JSON.stringify({ id, request: "stored" })
 
 const [id, yes] = [Schema.Int, Schema.Literal(true)]
 
+/** A field that earlier versions ignored. A command may use its name for something else, so another form is ignored, too. */
+const added = <S extends Schema.Top>(schema: S) => Schema.optionalKey(schema).pipe(Schema.catchDecoding(() => Effect.succeedNone))
+
+const answer = { id, cost: added(Wei) }
+
 /** The last word on a request. Refusals come first, so that they win in a line that says both. */
 const Answer = Schema.Union([
-  Schema.Struct({ id, invalid: Schema.String }),
-  Schema.Struct({ id, failed: Schema.String }),
-  Schema.Struct({ id, cancelled: yes }),
-  Schema.Struct({ id, done: yes }),
-  Schema.Struct({ id, valid: yes }),
-  Schema.Struct({ id, missing: Schema.Array(Bytes32) })
+  Schema.Struct({ ...answer, invalid: Schema.String }),
+  Schema.Struct({ ...answer, failed: Schema.String, unavailable: added(yes) }),
+  Schema.Struct({ ...answer, cancelled: yes }),
+  Schema.Struct({ ...answer, done: yes }),
+  Schema.Struct({ ...answer, valid: yes }),
+  Schema.Struct({ ...answer, missing: Schema.Array(Bytes32) })
 ])
 export type Answer = typeof Answer.Type
 
 const Progress = Schema.Struct({ id, progress: Schema.Finite, stage: Schema.optionalKey(Schema.String) })
 export type Progress = typeof Progress.Type
 
+/** A new purchase, or a correction of the newest one. The command waits until the node has stored it. */
+const PurchaseLine = Schema.Union([Schema.Struct({ id, buy: Schema.String, cost: Wei }), Schema.Struct({ id, bought: Schema.String, cost: Wei })])
+export type PurchaseLine = typeof PurchaseLine.Type
+
+const mebibytes = Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)))
+
+const Ready = Schema.Struct({
+  ready: yes,
+  workers: added(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_024 }))),
+  memory: added(Schema.Struct({ prove: mebibytes, merge: mebibytes, encode: mebibytes }))
+})
+export type Ready = typeof Ready.Type
+
 /** A line of the command's standard output. */
-export const CommandLine = Schema.fromJsonString(Schema.Union([Answer, Progress, Schema.Struct({ ready: yes })]))
+export const CommandLine = Schema.fromJsonString(Schema.Union([Answer, Progress, PurchaseLine, Ready]))

@@ -6,7 +6,7 @@
  */
 import { Context, type Duration, Effect } from "effect"
 import type { Timeouts } from "./CommandManifest.ts"
-import type { Request } from "./Messages.ts"
+import type { CancelReason, Request } from "./Messages.ts"
 
 export interface RequestLimit {
   readonly within: Duration.Duration
@@ -19,6 +19,9 @@ export const AttemptLimit = Context.Reference<((usual: Duration.Duration) => Req
   "lignum/AttemptLimit",
   { defaultValue: () => undefined }
 )
+
+/** Tells why the running attempt was interrupted. */
+export const WhyCancelled = Context.Reference<() => CancelReason>("lignum/WhyCancelled", { defaultValue: () => () => "unneeded" })
 
 export const manifestRemark = (keys: string, limit: keyof Timeouts): string => {
   return `; \`timeouts.${limit}\` in ${keys}/manifest.json can allow more`

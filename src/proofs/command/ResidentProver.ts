@@ -2,7 +2,7 @@
  * The requests of protocol 2, with their files. One process proves and another verifies, so that strangers
  * cannot delay proofs.
  */
-import { Effect, Fiber, FiberSet, type Scope, Semaphore } from "effect"
+import { Effect, Fiber, FiberSet, type Scope, Semaphore, Stream } from "effect"
 import fs from "node:fs/promises"
 import { tmpdir } from "node:os"
 import path from "node:path"
@@ -11,11 +11,11 @@ import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { hasCode } from "../../platform/errors/SystemFault.ts"
 import { scratchFolders } from "../../platform/files/ScratchFolder.ts"
 import type { ProvenRange } from "../MergedProofs.ts"
-import { type OnProgress, ProofInvalid, ProvingFailed } from "../ProofSystem.ts"
+import { type OnProgress, ProofInvalid, type ProverOffer, ProvingFailed } from "../ProofSystem.ts"
 import { awaitMemory, type CommandProver, type CommandSettings } from "./CommandProver.ts"
 import { keptRunning } from "./KeptRunning.ts"
 import { localWitness } from "./LocalWitness.ts"
-import type { Answer, Part, Request } from "./Messages.ts"
+import type { Answer, Part, Ready, Request } from "./Messages.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { askWithParts } from "./MissingParts.ts"
 import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
@@ -46,6 +46,17 @@ export const residentProver = Effect.fnUntraced(function*(
   const encoding = yield* Semaphore.make(1)
   // One at a time, so that a proof that brings the verifier down takes no other with it.
   const verifying = yield* Semaphore.make(1)
+  let { memory } = options
+  yield* Effect.forkScoped(Stream.runForEach(prover.readies, (ready) => {
+    memory = ready.memory ?? options.memory
+    return proving.resize(ready.workers ?? workers)
+  }))
+
+  /** One further job makes the proof for L1. */
+  const offerOf = (ready: Ready): ProverOffer => ({
+    capacity: (ready.workers ?? workers) + 1,
+    memory: ready.memory && Math.max(0, ...Object.values(ready.memory))
+  })
 
   /** An interrupted caller returns at once, while the request keeps its turn and its files until the cancel is answered. */
   const inTurn = <A, E>(turns: Semaphore.Semaphore, request: Effect.Effect<A, E, Scope.Scope>): Effect.Effect<A, E> =>
@@ -72,12 +83,15 @@ export const residentProver = Effect.fnUntraced(function*(
       const folder = yield* makeFolder
       const output = path.join(folder, "output")
       const prepared = yield* prepare(output, folder)
-      yield* awaitMemory(options, kind, onProgress)
+      yield* awaitMemory({ memory }, kind, onProgress)
       const ask = (sent: Request) => prover.ask(sent, onProgress)
       const answer = yield* prepared.request === "prove"
         ? askWithParts(prepared.witness, path.join(folder, "parts"), (witness) => ask({ ...prepared, witness }), onProgress)
         : ask(prepared)
       if ("invalid" in answer) return yield* refused(excerpt(answer.invalid))
+      if ("failed" in answer && answer.unavailable) {
+        return yield* new ProvingFailed({ subject, reason: excerpt(answer.failed), retry: true, byService: true })
+      }
       if (!("done" in answer)) return yield* Effect.fail(faultIn(answer))
       const file = yield* onDisk(() => fs.stat(output).catch((error: unknown) => hasCode(error, "ENOENT") ? undefined : Promise.reject(error)))
       if (!file?.isFile()) return yield* Effect.fail(new Error("it answered `done`, and wrote no file to `output`"))
@@ -97,7 +111,7 @@ export const residentProver = Effect.fnUntraced(function*(
       what: "verify a proof",
       pause: 0,
       times: 1,
-      while: ({ crashed }) => crashed
+      while: (error) => error._tag === "ProcessLost" && error.crashed
     })
     if ("invalid" in answer) return excerpt(answer.invalid)
     return "valid" in answer ? undefined : yield* Effect.fail(faultIn(answer))
@@ -105,6 +119,7 @@ export const residentProver = Effect.fnUntraced(function*(
 
   return {
     restart: (part) => ({ prover, verifier })[part].restart,
+    resident: { offers: Stream.map(prover.readies, offerOf), wake: prover.wake, release: prover.release },
     prove: (statement, witness, onProgress) =>
       Effect.flatMap(ledgerUnit, ({ one }) =>
         produce(

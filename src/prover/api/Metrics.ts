@@ -74,6 +74,7 @@ const families: Families<NodeState> = {
 
   lignum_expected_wei: gauge("Credit that the pending transaction should bring.", ({ earnings }) => earnings?.expected),
   lignum_claimed_wei_total: counter("Wei that this prover has claimed.", ({ earnings }) => earnings?.claimed),
+  lignum_bought_proofs_wei: gauge("What proofs from a service have cost, or may still cost.", ({ earnings }) => earnings?.profit?.proofs),
   lignum_balance_wei: gauge("Balance of the account that pays for L1's gas.", ({ earnings }) => earnings?.balance ?? undefined),
   lignum_settlement_fund_wei: gauge("Balance of the rollup's settlement fund, if it has one.", ({ earnings }) => earnings?.settlementFund),
   lignum_audit_agrees: gauge("Whether L1's balances agree with the rules.", ({ earnings }) => earnings === null ? undefined : Number(earnings.audit.agrees)),

@@ -61,7 +61,7 @@ export class HostSession {
   private toTell = false
   private readonly revocations: PubSub.PubSub<Revocation>
   readonly name: string
-  private readonly machine: Capabilities
+  private machine: Capabilities
   private readonly needs: HostNeeds
 
   constructor(needs: HostNeeds, name: string, can: Capabilities, session: string | undefined, revocations: PubSub.PubSub<Revocation>) {
@@ -246,6 +246,13 @@ export class HostSession {
     return this.beat
   })
 
+  readonly resize = (can: Capabilities): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      this.machine = can
+      this.toTell = true
+      return this.beat
+    })
+
   readonly setProgress = (progress: Progress) =>
     Effect.suspend(() => {
       if (!this.held.has(leaseKey(progress))) return Effect.void
@@ -264,6 +271,7 @@ export class HostSession {
       done: this.done,
       failed: this.failed,
       giveBack: this.giveBack,
+      resize: this.resize,
       drain: this.drain
     }
   }

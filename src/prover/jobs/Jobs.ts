@@ -165,6 +165,8 @@ export interface Host {
   readonly failed: (lease: Pick<Lease, "job" | "attempt">, reason: string, retry: boolean) => Effect.Effect<boolean>
   /** Returns jobs, so that other hosts can do them at once. */
   readonly giveBack: (leases: ReadonlyArray<Pick<Lease, "job" | "attempt">>) => Effect.Effect<void>
+  /** Announces other resources. They count from the next call of `take` on. */
+  readonly resize: (can: Capabilities) => Effect.Effect<void>
   /** Stops taking jobs, and announces that. */
   readonly drain: Effect.Effect<void>
 }

@@ -12,7 +12,14 @@ import { allSystems, ProvingFailed } from "../../proofs/ProofSystem.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { measureProof } from "../../platform/telemetry/Measures.ts"
 import { reached } from "../../platform/telemetry/Traces.ts"
-import { farewell } from "./HostSession.ts"
+import type { CancelReason } from "../../proofs/command/Messages.ts"
+import { WhyCancelled } from "../../proofs/command/RequestLimit.ts"
+import { Purse } from "../../proofs/Purse.ts"
+import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import { Purchases } from "../store/Purchases.ts"
+import { HostProvers } from "./HostProvers.ts"
+import { purseOf } from "./JobPurse.ts"
+import { farewell, type Revocation } from "./HostSession.ts"
 import { type Capabilities, Jobs, type Lease } from "./Jobs.ts"
 import { aboutOf, perform, proofSystemOf, proverGasOf } from "./ProofJobs.ts"
 import { timeLimitOf, withTimeLimit } from "./TimeLimit.ts"
@@ -59,6 +66,10 @@ const restPause = { first: "1 second", longest: "1 minute" } as const
 
 const keyOf = ({ attempt, job }: Pick<Lease, "attempt" | "job">) => `${job}#${attempt}`
 
+const isByService = (error: unknown): error is ProvingFailed & { readonly byService: true } => {
+  return error instanceof ProvingFailed && error.byService === true
+}
+
 export class ProvingWorker extends Context.Service<ProvingWorker, {
   /** The current status, then every change. */
   readonly changes: Stream.Stream<WorkerStatus>
@@ -72,11 +83,12 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const systems = yield* allSystems
       const fibers = yield* RoleFibers
       const { blockGas = Infinity, name, timeLimit, ...machine } = yield* ProvingHost
-      const slots = Math.max(...systems.map(({ capacity }) => capacity))
-      const host = yield* jobs.host({
-        name,
-        can: { ...machine, proofSystems: systems.map(proofSystemOf), slots, forUpdates: systems.some(({ updateWork }) => updateWork) ? 1 : 0 }
-      })
+      const purchases = yield* Purchases
+      const provers = new HostProvers(systems, machine)
+      const { slots } = provers.can
+      const host = yield* jobs.host({ name, can: provers.can })
+      /** Why each attempt would be interrupted. A command hears of it after the attempt's fiber has ended. */
+      const endings = new Map<string, { reason: CancelReason }>()
       const inHand = yield* FiberMap.make<string, void, never>()
       const restarts = new Restarts()
       const rests = yield* FiberSet.make()
@@ -96,6 +108,14 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const countFailure = (lastFailure: string) =>
         Effect.flatMap(change(({ failures }) => ({ failures: failures + 1, lastFailure })), ({ failures }) => rest(failures))
 
+      /** An outage of any length must not bring a job into quarantine, so the job is only returned. */
+      const awaitService = Effect.fnUntraced(function*(lease: Lease, { message, reason }: ProvingFailed) {
+        yield* Effect.logWarning(message)
+        yield* observeIfWatched("the proving service", { _tag: "ProofServiceFailing", reason }, { isSample: true })
+        yield* rest(lease.attempt)
+        yield* host.giveBack([lease])
+      })
+
       const work = Effect.fnUntraced(
         function*(lease: Lease) {
           const { attempt, job, spec } = lease
@@ -103,11 +123,16 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const onProgress = (at: { readonly fraction: number; readonly stage: string }) => host.progress({ job, attempt, since, ...at })
           yield* onProgress({ fraction: 0, stage: "starting" })
           const system = systems.find((each) => proofSystemOf(each) === spec.requires.proofSystem)
-          if (system !== undefined) yield* restarts.restartIfFailing(system, attempt)
+          if (system !== undefined) yield* Effect.andThen(provers.makeRoomFor(system), restarts.restartIfFailing(system, attempt))
+          const purse = purchases === undefined ? yield* Purse : yield* purseOf(purchases, jobs, spec)
+          const ending: { reason: CancelReason } = { reason: "interrupted" }
+          endings.set(keyOf(lease), ending)
           const stored = attempt === 1 ? undefined : Option.getOrUndefined(yield* jobs.get(job))
           const factor = limitFactor(Number(yield* proverGasOf(spec)), Number(blockGas))
           const limit = timeLimitOf(timeLimit, system, stored?.attempts ?? [], factor)
           const output = yield* withTimeLimit({ subject: spec.subject, ...limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
+            Effect.provideService(Purse, purse),
+            Effect.provideService(WhyCancelled, () => ending.reason),
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
             measureProof(spec.kind)
           )
@@ -117,9 +142,11 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           yield* logEvent("ProofMade", "job is done", { subject, seconds, attempt })
           yield* reached("proven", Option.toArray(aboutOf(job)).map(({ block }) => block.hash), since, { subject, attempt })
           yield* change(() => ({ failures: 0 }))
+          yield* observeIfWatched("the proving service", undefined)
         },
         (proving, lease) =>
           restarts.watch(lease.spec, proving).pipe(
+            Effect.catchIf(isByService, (failure) => awaitService(lease, failure)),
             Effect.catchTags({
               // Postgres cannot store a NUL, which a prover's reason may have.
               ProvingFailed: ({ byLedger, message, reason, retry }) =>
@@ -132,6 +159,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
             }),
             // A database that takes no writes must not keep the host from stopping. The lease then expires.
             Effect.onInterrupt(() => Effect.timeoutOption(host.giveBack([lease]), farewell)),
+            Effect.ensuring(Effect.sync(() => endings.delete(keyOf(lease)))),
             Effect.ensuring(change(({ running }) => ({ running: running - 1 })))
           )
       )
@@ -142,17 +170,29 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       })
 
       const takeMore = Effect.gen(function*() {
-        const { resting, running } = yield* SubscriptionRef.get(status)
-        const free = slots - running - resting
+        const now = yield* SubscriptionRef.get(status)
+        const free = now.slots - now.running - now.resting
         if (free <= 0) return yield* Queue.take(changed)
         // Jobs that were taken must be started, even after an interrupt.
         return yield* Effect.uninterruptibleMask((restore) => Effect.flatMap(restore(host.take(free)), begin))
       })
 
-      yield* fibers.fork(
-        Stream.runForEach(host.revoked, (lease) => Effect.andThen(Effect.logDebug(`stops ${lease.job}: ${lease.why}`), FiberMap.remove(inHand, keyOf(lease))))
-      )
+      const stop = Effect.fnUntraced(function*(lease: Revocation) {
+        yield* Effect.logDebug(`stops ${lease.job}: ${lease.why}`)
+        const ending = endings.get(keyOf(lease))
+        if (ending !== undefined && lease.why !== "expired") ending.reason = "unneeded"
+        yield* FiberMap.remove(inHand, keyOf(lease))
+      })
+
+      const resize = Effect.fnUntraced(function*(can: Capabilities) {
+        yield* host.resize(can)
+        const { draining } = yield* change(() => ({ slots: can.slots }))
+        if (!draining) yield* FiberHandle.run(intake, Effect.forever(takeMore))
+      })
+
+      yield* fibers.fork(Stream.runForEach(host.revoked, stop))
       yield* FiberHandle.run(intake, Effect.forever(takeMore))
+      yield* fibers.fork(provers.follow(resize))
       yield* fibers.fork(FiberHandle.join(intake))
       yield* fibers.fork(FiberMap.join(inHand))
 

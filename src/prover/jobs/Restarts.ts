@@ -46,8 +46,8 @@ export class Restarts {
       Effect.tap(() => Effect.map(uptime, (now) => this.#noteSuccess(id, key, now))),
       Effect.tapError((error) =>
         Effect.map(uptime, (now) => {
-          const isByLedger = "byLedger" in error && error.byLedger === true
-          if (!isByLedger) extend(this.#failing, key, now)
+          const isByOthers = error._tag === "ProvingFailed" && (error.byLedger === true || error.byService === true)
+          if (!isByOthers) extend(this.#failing, key, now)
         })
       )
     )

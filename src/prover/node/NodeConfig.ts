@@ -110,6 +110,11 @@ export const WorkConfig = Schema.Struct({
   )
 })
 
+export const BuyingConfig = Schema.Struct({
+  dailyBudget: field("Spend at most this much on proofs in 24 hours, like `0.1 ETH`", amount),
+  atLoss: field("Buy proofs even if they cost more than they earn", defaulting(Schema.Boolean, false))
+})
+
 const isDialable = (text: string): boolean => !["0.0.0.0", "::", undefined].includes(endpointOf(text)?.host)
 
 const Announced = PeerText.check(
@@ -209,6 +214,8 @@ export class NodeConfig extends Schema.Class<NodeConfig>("lignum/NodeConfig")({
   ledger: LedgerConfig,
   proving: ProvingConfig,
   work: defaulting(WorkConfig, WorkConfig.make({})),
+  /** For a prover that buys its proofs from a service. Without this section, the node allows no purchase. */
+  buying: Schema.optionalKey(BuyingConfig),
   /** The network of the other provers. Without it, the node works alone. */
   gossip: Schema.optionalKey(GossipConfig),
   settling: SettlingConfig,

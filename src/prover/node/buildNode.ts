@@ -44,6 +44,7 @@ import { ProvingHost } from "../jobs/ProvingWorker.ts"
 import { FeeController, FeeControllerRpcs } from "../roles/fees/FeeController.ts"
 import { announceIn } from "../rpc/Announcement.ts"
 import { serveOverHttp } from "../rpc/HttpRpc.ts"
+import { openPurchases, Purchases } from "../store/Purchases.ts"
 import { fetchPatiently, witnessFilesFrom } from "../witnesses/LedgerFiles.ts"
 import { openTables } from "./EmbeddedStore.ts"
 import { hasSource } from "./hasSource.ts"
@@ -116,7 +117,7 @@ const openSystems = Effect.fnUntraced(function*<E, E2, R>(
   if (isSlow && !isDevelopmentChain(deployment.chainId)) {
     yield* Effect.logInfo(
       "Groth16 proofs would take about half of the CPU time with rapidsnark: " +
-        "docs/prover/proving.md shows how to build it (proving.command)"
+        "docs/prover/your-prover.md shows how to build it (proving.command)"
     )
   }
   const own = yield* ownSystems(proofSystem, deployment, l1)
@@ -135,6 +136,7 @@ const openHost = Effect.fnUntraced(function*<E>({ addresses, data, host: given, 
   return Context.mergeAll(
     Context.make(ProvingHost, host),
     yield* openTables,
+    Context.make(Purchases, operator.buying && (yield* openPurchases(operator.buying))),
     yield* witnessFilesFrom({ ledger: operator.ledger, data }, fetchPatiently, layerMovingLedger(ledgerUrls(addresses))),
     yield* exportTraces({ url: operator.telemetry?.otlp, operator: proverOf(operator), host: host.name })
   )

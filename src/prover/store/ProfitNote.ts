@@ -4,7 +4,7 @@
  */
 import { Clock, Effect, Equal, Option, Schema } from "effect"
 import type { SqlError } from "effect/sql"
-import { openBook, type Payment, type Profit, ProfitBook, type Totals, withPayment, withTotals } from "../../domain/outbox/Profit.ts"
+import { openBook, type Payment, type Profit, ProfitBook, type Totals, withPayment, withProofs, withTotals } from "../../domain/outbox/Profit.ts"
 import { Database } from "./Database.ts"
 import { notes } from "./Notes.ts"
 import { inJson, withoutNews } from "./Rows.ts"
@@ -29,6 +29,8 @@ export const profitNote = Effect.gen(function*() {
   return {
     /** Runs in the transaction that ends the nonce, so that no crash comes between the two. */
     countPayment: (payment: Payment): Changed => change((book, now) => withPayment(book, payment, now)),
+    /** Runs in the transaction that stores the purchase. */
+    countProofs: (cost: bigint): Changed => change((book, now) => withProofs(book, cost, now)),
     countCredits: Effect.fnUntraced(function*(totals: Totals): Effect.fn.Return<Profit, SqlError.SqlError> {
       const stored = Option.getOrUndefined(decode(yield* note(name)))
       if (stored !== undefined && Equal.equals(stored.totals, totals)) return stored.profit

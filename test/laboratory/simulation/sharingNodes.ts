@@ -19,15 +19,17 @@ export const proofs = { blockTime: () => Duration.seconds(2), capacity: 2 }
 export const operatorOf = (i, settling, more = {}) =>
   makeOperator({ name: `prover-${i}`, account: accounts[i], proofs, settling: { redundancy: false, ...settling }, ...more })
 
-export const startSharing = Effect.fnUntraced(function*(i, settling, more = {}) {
-  const operator = yield* operatorOf(i, settling, more)
-  const start = operator.start.pipe(
-    Effect.provideService(ProofGossip, yield* (yield* MemoryNetwork).join(operator.name)),
-    Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(keys[i])))
-  )
-  yield* start
-  return { ...operator, start }
-})
+/** Makes an operator's start join the network. */
+export const connected = (i) =>
+  Effect.fnUntraced(function*(operator) {
+    const start = operator.start.pipe(
+      Effect.provideService(ProofGossip, yield* (yield* MemoryNetwork).join(operator.name)),
+      Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(keys[i])))
+    )
+    return { ...operator, start }
+  })
+
+export const startSharing = (i, settling, more = {}) => operatorOf(i, settling, more).pipe(Effect.flatMap(connected(i)), Effect.tap(({ start }) => start))
 
 const first = (stream) => Effect.flatMap(Stream.runHead(stream), Effect.fromOption)
 export const alarmsOf = ({ alarms }) => Effect.map(first(alarms.changes), (all) => all.map(({ cause }) => cause._tag))

@@ -32,17 +32,28 @@ const misdeeds = {
     fs.writeFileSync(output, "another proof")
     say({ id, done: true })
   },
+  down: ({ id }) => say({ id, failed: "the balance is empty", unavailable: true }),
+  costly: (request) => answer(request, { cost: "7" }),
+  odd: (request) => answer(request, { cost: 1.5 }),
+  late: ({ id }) => when("finish", () => say({ id, failed: "GPU 2 hangs" })),
+  buy: (request) => {
+    const { id, purchase } = request
+    if (purchase !== undefined) return answer(request, { cost: "3" })
+    say({ id, buy: "an order", cost: "5" })
+    stored.set(id, () => when("finish", () => answer(request, { cost: "3" })))
+  },
   slow: (request) => {
     when("progress", () => say({ id: request.id, progress: 0.5, stage: "halfway" }))
     when("finish", () => answer(request))
   }
 }
 const deaf = new Set()
+const stored = new Map()
 
-const answer = ({ id, output, parts, proof, request, statement }) => {
+const answer = ({ id, output, parts, proof, request, statement }, more) => {
   if (request === "verify") return say(fs.readFileSync(proof, "utf8") === proofOf(statement) ? { id, valid: true } : { id, invalid: "it is wrong" })
   fs.writeFileSync(output, request === "encode" ? Buffer.from([parts.length]) : proofOf(statement))
-  say({ id, done: true })
+  say({ id, done: true, ...more })
 }
 
 for await (const line of createInterface({ input: process.stdin })) {
@@ -52,8 +63,9 @@ for await (const line of createInterface({ input: process.stdin })) {
   if (request === "start") {
     if (fs.existsSync("broken")) misdeeds.crash()
     if (fs.existsSync("chatty")) fs.writeSync(1, `{"ready":true}\nWelcome!\n`)
-    when("ready", () => say({ ready: true }))
+    when("ready", () => say({ ready: true, ...JSON.parse(fs.readFileSync("ready", "utf8") || "{}") }))
   } else if (request === "cancel") {
-    if (!deaf.has(id)) say({ id, cancelled: true })
-  } else (misdeeds[request === "verify" ? fs.readFileSync(proof, "utf8") : witness?.data] ?? answer)(message)
+    if (!deaf.has(id)) say({ id, cancelled: true, ...message.reason === "unneeded" && stored.has(id) && { cost: "0" } })
+  } else if (request === "stored") stored.get(id)()
+  else (misdeeds[request === "verify" ? fs.readFileSync(proof, "utf8") : witness?.data] ?? answer)(message)
 }

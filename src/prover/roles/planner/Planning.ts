@@ -7,6 +7,7 @@ import { L1 } from "../../../chains/l1/L1.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
 import type { Condition } from "../../../domain/Condition.ts"
 import { type Atom, type AtomKey, atomKey } from "../../../domain/planning/Atom.ts"
+import { budgetLacks } from "../../../domain/planning/Buying.ts"
 import { type LedgerPlan, LedgerPlanner, type PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
@@ -18,6 +19,7 @@ import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
 import { SteadyTime } from "../../../platform/time/SteadyTime.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { type PurchaseBook, Purchases } from "../../store/Purchases.ts"
 import { type PoolStatus, ProverPool } from "../pool/ProverPool.ts"
 import { AskedProofs } from "./AskedProofs.ts"
 import { PlannerOptions, settingsOf } from "./PlannerOptions.ts"
@@ -38,6 +40,8 @@ const afterQuarantine = { first: "15 seconds", longest: "2 minutes" } as const
 /** In milliseconds. Some deadlines come from L1's times, and the clock may be set while the planner sleeps. */
 const longestSleep = 60_000
 
+const pricesEvery = "5 seconds"
+
 const witnessDiffers = ({ hash, number }: BlockRef): Condition => ({
   _tag: "LedgerUnavailable",
   reason: `its block ${number} has the hash ${hash}, and its witness of that block has another header`,
@@ -55,6 +59,8 @@ interface Parts {
   /** The pauses of quarantined work. */
   readonly pauses: FiberMap.FiberMap<AtomKey, void, never>
   readonly pool: ProverPool["Service"]
+  /** Undefined unless the node buys its proofs. */
+  readonly purchases: PurchaseBook | undefined
   readonly system: ProofSystemId
   readonly options: PlannerOptions
   readonly alarms: Alarms["Service"]
@@ -77,9 +83,12 @@ export class Planning {
 
   static readonly make: Effect.Effect<Planning, never, Alarms | L1 | ProofSystem | ProverPool | Scope.Scope> = Effect.gen(function*() {
     const [options, proofs, pool] = [yield* PlannerOptions, yield* ProofSystem, yield* ProverPool]
-    const [{ account }, time] = [yield* L1, yield* SteadyTime.make]
+    const [{ account }, time, purchases] = [yield* L1, yield* SteadyTime.make, yield* Purchases]
+    const planner = new LedgerPlanner({ ...settingsOf(options, account, proofs), buys: purchases !== undefined }, time.now())
+    planner.setPrices(purchases && (yield* purchases.prices))
     return new Planning({
-      planner: new LedgerPlanner(settingsOf(options, account, proofs), time.now()),
+      planner,
+      purchases,
       time,
       pace: yield* makePlanPace,
       asked: yield* AskedProofs.make(pool),
@@ -117,8 +126,8 @@ export class Planning {
   }
 
   /** Proves a settled block for a redundancy turn (RW-4). The planner leaves a worker to it meanwhile. */
-  proveAgain(block: BlockRef, system: ProofSystemId): ReturnType<ProverPool["Service"]["proveBlock"]> {
-    const { asked, pace, planner, pool, time } = this.parts
+  proveAgain(request: Parameters<ProverPool["Service"]["proveBlock"]>[0]): ReturnType<ProverPool["Service"]["proveBlock"]> {
+    const [{ asked, pace, planner, pool, time }, { block }] = [this.parts, request]
     const begin = Effect.suspend(() => {
       planner.beginTurn(block.number, time.now())
       asked.leave(block)
@@ -129,8 +138,22 @@ export class Planning {
       while (!planner.hasTimeForTurn) yield* Effect.sleep("1 second")
       yield* Effect.acquireRelease(begin, () => end)
     }))
-    return Effect.scoped(Effect.andThen(inLine, () => pool.proveBlock({ block, system })))
+    return Effect.scoped(Effect.andThen(inLine, () => pool.proveBlock(request)))
   }
+
+  /** Any host may buy a proof, and the budget also frees itself with time. */
+  followPrices(): Effect.Effect<void> {
+    return this.parts.purchases === undefined ? Effect.void : Effect.forever(Effect.delay(this.#readPrices(), pricesEvery))
+  }
+
+  readonly #readPrices = Effect.fnUntraced(function*(this: Planning) {
+    const { alarms, planner, purchases } = this.parts
+    if (purchases === undefined) return
+    const prices = yield* purchases.prices
+    planner.setPrices(prices)
+    const short = budgetLacks(prices)
+    yield* alarms.observe("the budget for proofs", short && { _tag: "ProofBudgetSpent", ...short })
+  })
 
   /** Plans now, and then whenever a plan is due. */
   run(): Effect.Effect<never> {
@@ -202,11 +225,18 @@ export class Planning {
     yield* Effect.sleep(pauseAfter(afterFailure, ++this.#failuresInRow))
   })
 
+  /** A proof whose price the host has refused has not failed. The next plan skips it, and says why. */
+  readonly #hearFailure = Effect.fnUntraced(function*(this: Planning, atom: Atom, message: string) {
+    yield* this.#readPrices()
+    yield* this.parts.planner.declines(atom) ? Effect.logDebug(message) : this.#backOff(atom, message)
+  })
+
   /** Waits until the proof exists or has been given up. After a failure, the next plan starts the work again. */
   readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork) {
-    const { pace, planner, pool, system } = this.parts
+    const { pace, planner, pool, purchases, system } = this.parts
     const unit = yield* ledgerUnit
-    yield* (work.kind === "block" ? pool.proveBlock({ block: work.block, system }) : pool.merge(work)).pipe(
+    const worth = purchases && { worth: planner.worthOf(atom) }
+    yield* (work.kind === "block" ? pool.proveBlock({ block: work.block, system, ...worth }) : pool.merge({ parts: work.parts, ...worth })).pipe(
       Effect.flatMap((proof) => {
         this.#failuresInRow = 0
         return Effect.andThen(this.keep(proof, true), this.#report(atom, undefined))
@@ -214,7 +244,7 @@ export class Planning {
       // Nothing joins this fiber. If a defect ended it, its work would count as running for ever.
       Effect.catchDefect((defect) => this.#backOff(atom, `proving ${rangeText(atom, unit)} failed: ${describeError(defect)}`)),
       Effect.catchTags({
-        ProvingFailed: ({ message }) => this.#backOff(atom, message),
+        ProvingFailed: ({ message }) => this.#hearFailure(atom, message),
         // The ledger is about to deliver the new block. If it never does, its witness and its header disagree.
         BlockReplaced: ({ block }) => Effect.delay(this.#report(atom, witnessDiffers(block)), "1 second"),
         Quarantined: ({ message }) => this.#setAside(atom, message)

@@ -39,6 +39,7 @@ import { HostPrefetcher, type Prefetcher } from "../../witnesses/Prefetcher.ts"
 import { CheckpointWatcher } from "../watcher/CheckpointWatcher.ts"
 import { ChainFeed } from "./ChainFeed.ts"
 import { Planning } from "./Planning.ts"
+import { worth } from "../pool/ProverPool.ts"
 import { ProofFailure } from "../pool/ProofFailure.ts"
 
 export { PlannerOptions } from "./PlannerOptions.ts"
@@ -109,7 +110,7 @@ export const TreePlannerRpcs = RpcGroup.make(
    * Makes this node's own proof of a settled block, for a redundancy turn (RW-4), with any of its proof systems. Interrupting the call stops
    * waiting, but not the work.
    */
-  Rpc.make("proveAgain", { payload: { block: ProvableBlock, system: ProofSystemId }, success: Proof, error: ProofFailure }).annotate(
+  Rpc.make("proveAgain", { payload: { block: ProvableBlock, system: ProofSystemId, worth }, success: Proof, error: ProofFailure }).annotate(
     Deadline,
     Duration.infinity
   ),
@@ -167,6 +168,7 @@ const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) 
   yield* fibers.fork(Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)))
   yield* fibers.fork(Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)))
   yield* fibers.fork(Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)))
+  yield* fibers.fork(planning.followPrices())
   const prefetcher = yield* HostPrefetcher
   if (prefetcher !== undefined) yield* fibers.fork(prefetchWitnesses(planning, prefetcher))
   return yield* planning.run()
@@ -192,7 +194,7 @@ export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof T
         }),
         wants: ({ statement }) => wants(planning, statement),
         hint: Effect.fn("TreePlanner.hint")(({ hint }) => planning.hearHint(hint)),
-        proveAgain: Effect.fn("TreePlanner.proveAgain")(({ block, system }) => planning.proveAgain(block, system)),
+        proveAgain: Effect.fn("TreePlanner.proveAgain")((asked) => planning.proveAgain(asked)),
         kept: () => Stream.fromPubSub(planning.parts.kept),
         forest: ({ beyond }) => forest(planning, store, beyond),
         changes: () => SubscriptionRef.changes(planning.parts.view).pipe(Stream.filter((view) => view !== undefined))

@@ -8,14 +8,18 @@
  * Only a caller's request does any of this. So a job that no caller needs, for instance because a peer has proven its
  * block, stays in quarantine and costs nothing.
  */
-import { Duration, Effect, Option, Result } from "effect"
+import { Context, Duration, Effect, Option, Result } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { ProvingFailed } from "../../../proofs/ProofSystem.ts"
 import type { Attempt, Job, JobId, Jobs, JobSpec, Outcome, OutputCheck } from "../../jobs/Jobs.ts"
+import type { PurchaseBook } from "../../store/Purchases.ts"
 import { type ProofFailure, Quarantined } from "./ProofFailure.ts"
 
 /** Builds a job from its sources. After a failure, it trusts nothing that it has read or verified before. */
 export type BuildJob = (hasFailed: boolean) => Effect.Effect<JobSpec, ProofFailure>
+
+/** What each proof of the running request earns, in wei. A node that buys its proofs pays no more for one (OC-8). */
+export const Worth = Context.Reference<bigint>("lignum/Worth", { defaultValue: () => 0n })
 
 /** The time between two looks at the attempts of a job that has not ended. */
 const lookAgain = Duration.minutes(1)
@@ -32,11 +36,13 @@ const failuresOf = ({ attempts }: Job): number => attempts.filter(isFailure).len
 export class JobRequests {
   readonly #jobs: Jobs["Service"]
   readonly #check: OutputCheck["Service"]
+  readonly #purchases: PurchaseBook | undefined
   readonly #awaited = new Set<JobId>()
   /** The uptime at which a request first found each job in quarantine, after the job's last attempt. */
   readonly #quarantined = new Map<JobId, number>()
 
-  constructor(jobs: Jobs["Service"], check: OutputCheck["Service"]) {
+  constructor(jobs: Jobs["Service"], check: OutputCheck["Service"], purchases?: PurchaseBook) {
+    this.#purchases = purchases
     this.#jobs = jobs
     this.#check = check
   }
@@ -57,6 +63,7 @@ export class JobRequests {
     const stored = since === undefined ? Option.none() : yield* this.#jobs.get(job)
     const spec = yield* build(Option.exists(stored, ({ state }) => state !== "running"))
     const again = (reason: string) => new ProvingFailed({ subject: spec.subject, reason, retry: true })
+    yield* this.#purchases?.allow(job, yield* Worth) ?? Effect.void
     yield* this.#jobs.submit([spec])
     if (since !== undefined && (yield* uptime) - since >= quarantineTime) {
       this.#quarantined.delete(job)

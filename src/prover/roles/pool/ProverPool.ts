@@ -24,11 +24,12 @@ import { aboutOf, blockJobId, mergeJobId, MergeRef, Neighbours, ProofJobKind, pr
 import { Deadline } from "../../rpc/Deadline.ts"
 import { connectRole, type RoleShape } from "../../rpc/RoleService.ts"
 import type { RoleTransport } from "../../rpc/RoleTransport.ts"
+import { Purchases } from "../../store/Purchases.ts"
 import { Store } from "../../store/Store.ts"
 import { makeWitnessReader } from "../../witnesses/WitnessReader.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { IsPaused } from "../settler/OfficeWatch.ts"
-import { JobRequests } from "./JobRequests.ts"
+import { JobRequests, Worth } from "./JobRequests.ts"
 import { ProofFailure } from "./ProofFailure.ts"
 import { ProofRequests } from "./ProofRequests.ts"
 import { ProofReview, type ReviewParts } from "./ProofReview.ts"
@@ -66,9 +67,12 @@ export class PoolStatus extends Schema.Class<PoolStatus>("lignum/PoolStatus")({
   idle: Schema.NullOr(Idle)
 }) {}
 
+/** The most that a node which buys its proofs may pay for each one of a request, in wei (OC-8). Default: nothing. */
+export const worth = Schema.optionalKey(Schema.BigIntFromString)
+
 export const ProverPoolRpcs = RpcGroup.make(
   /** This node's proof of a block, from the store or newly made. Interrupting the call stops waiting, but not the work. */
-  Rpc.make("proveBlock", { payload: { block: ProvableBlock, system: ProofSystemId }, success: Proof, error: ProofFailure }).annotate(
+  Rpc.make("proveBlock", { payload: { block: ProvableBlock, system: ProofSystemId, worth }, success: Proof, error: ProofFailure }).annotate(
     Deadline,
     Duration.infinity
   ),
@@ -78,10 +82,10 @@ export const ProverPoolRpcs = RpcGroup.make(
     Duration.infinity
   ),
   /** One proof of verified neighbours, in this node's name. Interrupting the call stops waiting, but not the work. */
-  Rpc.make("merge", { payload: { parts: Neighbours }, success: Proof, error: ProofFailure }).annotate(Deadline, Duration.infinity),
+  Rpc.make("merge", { payload: { parts: Neighbours, worth }, success: Proof, error: ProofFailure }).annotate(Deadline, Duration.infinity),
   /** The `proof` bytes of a state update, for this node's account. `ancestry` is absent if the last block has the checkpoint. */
   Rpc.make("proveForL1", {
-    payload: { proof: Proof, ancestry: Schema.optionalKey(AncestryProof) },
+    payload: { proof: Proof, ancestry: Schema.optionalKey(AncestryProof), worth },
     success: HexBytes,
     error: ProofFailure
   }).annotate(Deadline, Duration.infinity),
@@ -182,7 +186,7 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
     Effect.gen(function*() {
       const [jobs, systems, l1, alarms, fibers] = [yield* Jobs, yield* allSystems, yield* L1, yield* Alarms, yield* RoleFibers]
       const parts: ReviewParts = { jobs, systems, account: l1.account, store: yield* Store }
-      const requests = new JobRequests(jobs, yield* OutputCheck)
+      const requests = new JobRequests(jobs, yield* OutputCheck, yield* Purchases)
       const review = new ProofReview(parts)
       const refusals = new Refusals(parts, review, l1)
       const proofs = new ProofRequests({ ...parts, requests, review, ledger: yield* LedgerSource, readWitness: yield* makeWitnessReader })
@@ -197,13 +201,15 @@ export class ProverPool extends Context.Service<ProverPool, RoleShape<typeof Pro
 
       // All roles that ask for proofs start again when the pause ends.
       const isPaused = yield* IsPaused
-      const unlessPaused = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => isPaused ? Effect.never : work
+      const unlessPaused = <A, E, R>(work: Effect.Effect<A, E, R>, wei = 0n): Effect.Effect<A, E, R> => {
+        return isPaused ? Effect.never : Effect.provideService(work, Worth, wei)
+      }
 
       return ProverPool.of({
-        proveBlock: Effect.fn("ProverPool.proveBlock")(({ block, system }) => unlessPaused(proofs.proveBlock(block, system))),
+        proveBlock: Effect.fn("ProverPool.proveBlock")((asked) => unlessPaused(proofs.proveBlock(asked.block, asked.system), asked.worth)),
         proveAncestry: Effect.fn("ProverPool.proveAncestry")(({ checkpoint, end }) => unlessPaused(proofs.proveAncestry(end, checkpoint))),
-        merge: Effect.fn("ProverPool.merge")(({ parts }) => unlessPaused(proofs.merge(parts))),
-        proveForL1: Effect.fn("ProverPool.proveForL1")(({ ancestry, proof }) => unlessPaused(proofs.proveForL1(proof, ancestry))),
+        merge: Effect.fn("ProverPool.merge")((asked) => unlessPaused(proofs.merge(asked.parts), asked.worth)),
+        proveForL1: Effect.fn("ProverPool.proveForL1")((asked) => unlessPaused(proofs.proveForL1(asked.proof, asked.ancestry), asked.worth)),
         refused: Effect.fn("ProverPool.refused")((refusal) => fibers.fork(refusals.hear(refusal))),
         cancel: Effect.fn("ProverPool.cancel")(({ blocks, merges, reason }) =>
           jobs.cancel([...blocks.flatMap((block) => systems.map(({ id }) => blockJobId(block, l1.account, id))), ...merges.map(mergeJobId)], reason)

@@ -9,7 +9,8 @@ import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
 import { BlockNumber, Wei } from "../../../domain/Amount.ts"
 import { available } from "../../../domain/contracts/Audit.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
-import { type CreditLine, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
+import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
+import type { Address } from "../../../domain/Hash.ts"
 import { tooFewOf } from "../../../domain/settling/Overlap.ts"
 import type { SettlingPolicy, Submit } from "../../../domain/settling/Settling.ts"
 import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
@@ -26,11 +27,15 @@ export interface Draft {
   readonly parts: Parameters<ProverPool["Service"]["refused"]>[0]
 }
 
-/** Makes the proof for L1, which can take minutes. It includes ancestry if the update ends between two checkpoints. */
-export const assemble = Effect.fnUntraced(function*(parameters: ProtocolParameters, plan: UpdatePlan) {
+/**
+ * Makes the proof for L1, which can take minutes. It includes ancestry if the update ends between two checkpoints.
+ *
+ * @param worth the most to pay for its proofs, if the node buys them
+ */
+export const assemble = Effect.fnUntraced(function*(parameters: ProtocolParameters, plan: UpdatePlan, worth?: bigint) {
   const [l1, pool, proofs, since] = [yield* L1, yield* ProverPool, yield* ProofSystem, yield* Clock.currentTimeMillis]
   const { checkpoints, continuedBy, end, endIsCheckpoint, pieces } = plan
-  const proof = yield* pool.merge({ parts: [pieces[0]!, ...pieces.slice(1)] })
+  const proof = yield* pool.merge({ parts: [pieces[0]!, ...pieces.slice(1)], ...worth !== undefined && { worth: worth / BigInt(pieces.length) } })
   const ancestry = endIsCheckpoint ? undefined : yield* pool.proveAncestry({ end, checkpoint: continuedBy.block })
   const inputs = { proof, ...(ancestry === undefined ? {} : { ancestry }) }
   const { leaves } = proof.statement
@@ -42,7 +47,7 @@ export const assemble = Effect.fnUntraced(function*(parameters: ProtocolParamete
     mergers: proofs.mergersOf(proof),
     checkpoints,
     ancestry: ancestry?.via ?? [],
-    proof: yield* pool.proveForL1(inputs)
+    proof: yield* pool.proveForL1({ ...inputs, ...worth !== undefined && { worth } })
   }
   yield* reached("assembled", leaves.map(({ blockHash }) => blockHash), since, { blocks: leaves.length })
   return { plan, update, parts: { pieces, ...inputs } } satisfies Draft
@@ -73,6 +78,13 @@ export const valuation = Effect.fnUntraced(function*({ me, parameters: configure
     return updateCredits(parameters, { ...facts, blocks, mergers })
   }
 })
+
+/**
+ * What an update's proofs earn a node that buys them (OC-8). Its blocks and merges are paid by any prover's update. So
+ * they count only once the node's patience has run out, when no rival seems to settle.
+ */
+export const assemblyWorth = (credits: ReadonlyArray<CreditLine>, me: Address, isImpatient: boolean): bigint =>
+  earningsOf(credits.filter(({ kind }) => isImpatient ? kind !== "refund" : kind === "submission" || kind === "bounty"), me)
 
 const zero = Wei.make(0n)
 

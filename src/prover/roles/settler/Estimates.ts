@@ -89,6 +89,11 @@ export class Estimates {
     return { plan: price.plan, price }
   })
 
+  /** Whether the pool has the proof of a plan for L1 already. */
+  isBuilt(plan: UpdatePlan): boolean {
+    return this.#recall(plan) !== undefined
+  }
+
   /** Has L1 estimate a draft. Returns false if the draft is too large for L1, and a smaller update must follow. */
   readonly measure = Effect.fnUntraced(function*(this: Estimates, draft: Draft) {
     const { plan, update } = draft

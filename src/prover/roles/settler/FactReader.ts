@@ -11,11 +11,13 @@ import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParam
 import { epochOf, multiplierIn, quietSignal } from "../../../domain/fees/FeeSignal.ts"
 import { type Flagging, wantsRaise } from "../../../domain/fees/FlagPolicy.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
+import { fasterPace } from "../../../domain/planning/WorkShare.ts"
 import { Presence } from "../../../domain/settling/Presence.ts"
 import type { SettlingFacts } from "../../../domain/settling/Settling.ts"
 import type { Turn } from "../../../domain/settling/Turn.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { Purchases } from "../../store/Purchases.ts"
 
 /** In seconds of L1's time: how long L1's answer about the race is used, and how long before the race's end not. */
 const [lifetime, margin] = [120n, 60n]
@@ -65,7 +67,7 @@ export class FactReader {
   readonly read = Effect.fnUntraced(function*(
     this: FactReader,
     seen: Rollup,
-    { completeTo, heaviest, provers: members }: PlannerView
+    { completeTo, heaviest, provers: members, share }: PlannerView
   ): Effect.fn.Return<SettlingFacts, L1Unavailable, L1 | ProofSystem> {
     const { behind, block: { timestamp }, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
     if (this.#known === undefined || !stillHolds(this.#known, seen)) {
@@ -85,6 +87,7 @@ export class FactReader {
       rollup: { ...chain, provers: new Set(provers), turn: this.#known.turn, verifierOn },
       heaviest,
       completeTo,
+      outrunBy: (yield* Purchases) === undefined || members.length === 1 ? undefined : fasterPace(share),
       wantsRaiseOf: this.flagging === undefined ? undefined : this.#wantedRaise(seen)
     }
   })

@@ -18,10 +18,12 @@ import { shortAmount } from "../../../domain/Ether.ts"
 import { expectedRedundantGas, type WeighedProof } from "../../../domain/fees/CallGas.ts"
 import { Leaf, type Proof, type ProofSystemId } from "../../../domain/Proof.ts"
 import { OutboxBusy } from "../../../domain/outbox/Activity.ts"
+import { redundantCost } from "../../../domain/planning/Buying.ts"
 import * as Redundant from "../../../domain/settling/RedundantProof.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { allSystems, type ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { Purchases } from "../../store/Purchases.ts"
 import { Store } from "../../store/Store.ts"
 import { FeeOptions } from "../fees/FeeController.ts"
 import { makeOrObstacle } from "../outbox/OrObstacle.ts"
@@ -65,7 +67,7 @@ const transitionOf = Effect.fnUntraced(function*({ from, opened, system, to }: R
 })
 
 /** A proof of one block: this node's existing one, a new one if it earns something, or else the winner's. */
-const proofOf = Effect.fnUntraced(function*(update: Transition, i: number, system: ProofSystemId, patience: number) {
+const proofOf = Effect.fnUntraced(function*(update: Transition, i: number, system: ProofSystemId, patience: number, worth: bigint) {
   const [{ from, holder, leaves, shares }, store, pool] = [update, yield* Store, yield* ProverPool]
   const { blockHash, prover } = leaves[i]!
   const own = yield* store.blockProof(blockHash, holder, system)
@@ -74,7 +76,7 @@ const proofOf = Effect.fnUntraced(function*(update: Transition, i: number, syste
   if ((prover === holder || shares[i] === 0n) && Option.isSome(yield* winners)) return yield* winners
   const block = new BlockRef({ number: BlockNumber.make(from.number + 1 + i), hash: blockHash })
   const giveUp = pool.cancel({ blocks: [block], merges: [], reason: "its redundancy turn has ended" })
-  return yield* Effect.asSome((yield* TreePlanner).proveAgain({ block, system })).pipe(
+  return yield* Effect.asSome((yield* TreePlanner).proveAgain({ block, system, worth })).pipe(
     Effect.timeoutOrElse({ duration: patience, orElse: () => Effect.andThen(giveUp, winners) }),
     Effect.catch(({ message }) => Effect.andThen(Effect.logWarning(message), winners))
   )
@@ -84,6 +86,16 @@ const proofOf = Effect.fnUntraced(function*(update: Transition, i: number, syste
 const provingCost = Effect.gen(function*() {
   const fees = Option.getOrUndefined(yield* Effect.serviceOption(FeeOptions))
   return fees?.flagging?.costPerGas ?? (yield* (yield* PlannerOptions).reservationPrice)
+})
+
+/** What is left of a prize when the node has bought a turn's proofs (OC-8). */
+const afterPurchases = Effect.fnUntraced(function*({ holder, leaves }: Transition, prize: bigint, { mergeWork }: ProofSystem["Service"]) {
+  const purchases = yield* Purchases
+  if (purchases === undefined) return prize
+  const prices = yield* purchases.prices
+  const gases = leaves.flatMap(({ prover, proverGas }) => prover === holder ? [] : [proverGas])
+  const cost = redundantCost(prices, gases, mergeWork ? leaves.length - 1 : 0) ?? prize
+  return cost < prize && cost <= prices.left ? prize - cost : 0n
 })
 
 /** Fails while another transaction is pending. An offer would fail, too, but only after L1 has estimated its gas. */
@@ -159,7 +171,7 @@ export class RedundancyTurns {
     }
     const { most, transition } = turn.prize
     const expected = turn.weighed ?? {
-      worth: Redundant.worthBeforeProving(transition, most, yield* provingCost),
+      worth: Redundant.worthBeforeProving(transition, yield* afterPurchases(transition, most, system), yield* provingCost),
       gas: expectedRedundantGas(system.id, transition.leaves.length, this.#lastWeighed.get(system.id))
     }
     const subject = Redundant.redundantSubject(blocks, yield* ledgerUnit)
@@ -172,7 +184,7 @@ export class RedundancyTurns {
     // The merges and the proof for L1 follow. Their stated times may be those of a much slower machine.
     const { merge = 0, submission = 0 } = system.usualTimes ?? {}
     const patience = Math.max(left - merge * (transition.leaves.length - 1) - submission, left / 2)
-    const proofs = transition.leaves.map((_, i) => proofOf(transition, i, system.id, patience))
+    const proofs = transition.leaves.map((_, i) => proofOf(transition, i, system.id, patience, most))
     const pieces = Redundant.piecesOf(blocks, transition, yield* Effect.all(proofs, { concurrency: "unbounded" }))
     if (Result.isFailure(pieces)) return pieces.failure
     yield* this.#offer(turn, transition, system, pieces.success)
@@ -187,10 +199,10 @@ export class RedundancyTurns {
     pieces: ReadonlyArray<Proof>
   ) {
     const [{ blocks, opened: { closesAt, holder }, to }, l1, pool] = [turn, yield* L1, yield* ProverPool]
-    const proof = yield* pool.merge({ parts: [pieces[0]!, ...pieces.slice(1)] })
+    const proof = yield* pool.merge({ parts: [pieces[0]!, ...pieces.slice(1)], worth: turn.prize!.most })
     const provers = proof.statement.leaves.map(({ prover }) => prover)
     const about = { transition, system: systemIdOf(l1, system.id), provers, mergers: system.mergersOf(proof) }
-    const call = { kind: "redundant", redundant: { ...about, proof: yield* pool.proveForL1({ proof }) } } as const
+    const call = { kind: "redundant", redundant: { ...about, proof: yield* pool.proveForL1({ proof, worth: turn.prize!.most }) } } as const
     const gas = yield* Effect.tapErrorTag(
       l1.dryRun(call),
       "CallRefused",

@@ -21,6 +21,7 @@ import { BlockNumber } from "../../../domain/Amount.ts"
 import { hasFund } from "../../../domain/contracts/MarketRules.ts"
 import { exactEther } from "../../../domain/Ether.ts"
 import { explainHold, type OutboxBusy } from "../../../domain/outbox/Activity.ts"
+import { leastAssembly, whyNotBuy } from "../../../domain/planning/Buying.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import type { Activity } from "../../../domain/settling/Activity.ts"
 import { afterRace } from "../../../domain/settling/LostRaces.ts"
@@ -40,9 +41,11 @@ import { startOf, type UpdatePlan } from "../../../domain/settling/UpdatePlan.ts
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
+import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import { Purchases } from "../../store/Purchases.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { type Ended, Outbox, type OutboxState } from "../outbox/Outbox.ts"
-import { assemble, type Draft, expectedOf, valuation } from "./Assembly.ts"
+import { assemble, assemblyWorth, type Draft, expectedOf, valuation } from "./Assembly.ts"
 import { Estimates, subjectOf } from "./Estimates.ts"
 import type { FactReader } from "./FactReader.ts"
 import type { Show } from "./Settler.ts"
@@ -69,11 +72,13 @@ const assembleAgainAfter = 10_000
 /** The longest sleep in milliseconds. It matters only while L1 makes no blocks. */
 const longestSleep = 60_000
 
-const assembling = ({ continuedBy, end, endIsCheckpoint, pieces }: UpdatePlan): Activity => ({
+const firstOf = ({ pieces }: UpdatePlan): BlockNumber => BlockNumber.make(pieces[0]!.statement.from.number + 1)
+
+const assembling = (plan: UpdatePlan): Activity => ({
   _tag: "Assembling",
-  first: BlockNumber.make(pieces[0]!.statement.from.number + 1),
-  last: end.number,
-  ancestryOf: endIsCheckpoint ? null : continuedBy.number
+  first: firstOf(plan),
+  last: plan.end.number,
+  ancestryOf: plan.endIsCheckpoint ? null : plan.continuedBy.number
 })
 
 export class SettlerLoop {
@@ -194,6 +199,11 @@ export class SettlerLoop {
   readonly #begin = Effect.fnUntraced(function*(this: SettlerLoop, step: Submit, decision: SettlingDecision) {
     const { plan, price } = yield* this.#estimates.choose(step)
     if (price !== undefined && !(yield* this.#mayGo(price, decision))) return
+    const { worth, why } = yield* this.#affordable(step, plan, decision)
+    if (why !== undefined) {
+      this.#activity = { _tag: "NotBought", first: firstOf(plan), last: plan.end.number, why }
+      return
+    }
     yield* this.#trace.begins(plan)
     const since = yield* uptime
     const finish = (draft: Outcome, until: number): void => {
@@ -202,13 +212,24 @@ export class SettlerLoop {
       this.#memory = { ...this.#memory, failedAssembly }
       if (draft._tag === "Success") this.#memory = afterAssembly(this.#memory, { since, until, wasOvertaken: false })
     }
-    const fiber = yield* Effect.exit(assemble(this.#policy.parameters, plan)).pipe(
+    const fiber = yield* Effect.exit(assemble(this.#policy.parameters, plan, worth)).pipe(
       Effect.flatMap((draft) => Effect.map(uptime, (until) => finish(draft, until))),
       Effect.andThen(this.wakeup.ring),
       Effect.forkChild
     )
     this.#state = { _tag: "Assembling", step, since, fiber }
     this.#activity = assembling(plan)
+  })
+
+  /** What a node that buys its proofs may pay for those of an update, and why it cannot afford them (OC-8). */
+  readonly #affordable = Effect.fnUntraced(function*(this: SettlerLoop, step: Submit, plan: UpdatePlan, decision: SettlingDecision) {
+    const purchases = yield* Purchases
+    if (purchases === undefined) return { worth: undefined, why: undefined }
+    const { me } = this.#policy
+    const { mergersOf } = yield* ProofSystem
+    const credits = (yield* valuation(this.#policy, step))(plan, plan.pieces.flatMap(mergersOf))
+    const [worth, prices] = [assemblyWorth(credits, me, decision.atAnyPrice), yield* purchases.prices]
+    return { worth, why: this.#estimates.isBuilt(plan) ? undefined : whyNotBuy(prices, leastAssembly(prices, plan.pieces.length), worth) }
   })
 
   /** Offers the draft, unless its real size or cost makes another update the better one. */

@@ -27,8 +27,8 @@ const sum = (amounts: ReadonlyArray<bigint>): bigint => amounts.reduce((total, e
 const Sums = ({ profit }: { readonly profit: Profit }): VNode => (
   <Panel title="Profit">
     <p class="figure">
-      <Ether wei={BigInt(profit.credited) - sum(Object.values(profit.gas).map(BigInt))} />
-      <span class="unit">after gas</span>
+      <Ether wei={BigInt(profit.credited) - sum([...Object.values(profit.gas), profit.proofs ?? "0"].map(BigInt))} />
+      <span class="unit">after gas{profit.proofs !== undefined && " and proofs"}</span>
     </p>
     <dl class="sums">
       <dt>Credited</dt>
@@ -43,9 +43,19 @@ const Sums = ({ profit }: { readonly profit: Profit }): VNode => (
           </dd>
         </>
       ))}
+      {profit.proofs !== undefined && (
+        <>
+          <dt>Proofs from a service</dt>
+          <dd>
+            <Ether wei={-BigInt(profit.proofs)} />
+          </dd>
+        </>
+      )}
     </dl>
     <p class="note">
-      {[`Since ${clockTime(profit.since)}, before the cost of proving`, ...profitCaveats(profit)].join("; ")}.
+      {[`Since ${clockTime(profit.since)}, before the cost of ${profit.proofs === undefined ? "proving" : "own machines"}`, ...profitCaveats(profit)].join(
+        "; "
+      )}.
     </p>
   </Panel>
 )
@@ -74,7 +84,7 @@ const barsOf = ({ by, profit }: HistoryProps): ReadonlyArray<Bar> => {
     const start = (newest - count + 1 + index) * length
     const period = profit[by].find((each) => each.start === start)
     const quiet = start + length > profit.since ? 0n : undefined
-    return { label: format.format(start), wei: period ? BigInt(period.credited) - BigInt(period.gas) : quiet }
+    return { label: format.format(start), wei: period ? BigInt(period.credited) - BigInt(period.gas) - BigInt(period.proofs ?? 0) : quiet }
   })
 }
 

@@ -1,0 +1,116 @@
+/**
+ * Decides whether a node buys a proof from a proving service (OC-8). Amounts are in wei.
+ *
+ * Only the prover's command can tell a proof's price, once it has executed the block. So the decision is made twice.
+ * The host makes it with the real price, just before the purchase. The planner and the settler make it first, with the
+ * prices of recent proofs, so that they do not announce work that the host will refuse. Their guess errs low, and
+ * forgets: too little costs an execution, but too much would keep the node from ever asking again.
+ *
+ * Example: block 6 earns 3 gwei. The command asks 5, so the host refuses. The planner now skips block 6, and block 7 of
+ * the same size. Once block 6 has waited, its bonus raises its pay to 5 gwei, and the planner starts it again.
+ */
+import { Schema } from "effect"
+import { shortAmount } from "../AmountText.ts"
+
+const Amount = Schema.BigIntFromString
+
+/** Why a proof is not bought. */
+export const Declined = Schema.TaggedUnion({
+  TooDear: { cost: Amount, worth: Amount },
+  OverBudget: { cost: Amount, left: Amount }
+})
+export type Declined = typeof Declined.Type
+
+export const explainDeclined = (why: Declined): string =>
+  why._tag === "TooDear"
+    ? `it would cost ${shortAmount(why.cost)} to buy, and earns ${shortAmount(why.worth)}`
+    : `it would cost ${shortAmount(why.cost)} to buy, and ${shortAmount(why.left)} is left of \`buying.dailyBudget\``
+
+export interface Funds {
+  /** What is left of the budget for 24 hours. */
+  readonly left: bigint
+  /** Whether the operator allows proofs that cost more than they earn. */
+  readonly atLoss: boolean
+}
+
+export const whyNotBuy = ({ atLoss, left }: Funds, cost: bigint, worth: bigint): Declined | undefined => {
+  if (cost > worth && !atLoss) return { _tag: "TooDear", cost, worth }
+  return cost > left ? { _tag: "OverBudget", cost, left } : undefined
+}
+
+/** What a proof is, as far as its price goes. */
+export interface Product {
+  /** `block`, `merge` or `submission`. */
+  readonly kind: string
+  /** Its last block. */
+  readonly block: number
+  /** The block's prover gas, and 0 for the other kinds. */
+  readonly gas: bigint
+}
+
+/** The most that a command has asked for a proof. */
+export interface AskedPrice extends Product {
+  readonly cost: bigint
+  /** In milliseconds. */
+  readonly age: number
+}
+
+export interface Prices extends Funds {
+  /** The newest first. */
+  readonly asked: ReadonlyArray<AskedPrice>
+}
+
+/** After so many milliseconds, a price no longer keeps the node from trying. */
+const forgottenAfter = 10 * 60_000
+
+/** So many recent proofs of a kind make a guess. One odd block must not stop all others. */
+const compared = 3
+
+const lower = (one: bigint, other: bigint): bigint => one < other ? one : other
+
+/** The least that a proof should cost. A service charges a fixed part, so a smaller block is no cheaper for each gas. */
+export const leastCost = ({ asked }: Prices, { block, gas, kind }: Product): bigint => {
+  const recent = asked.filter((price) => price.kind === kind && price.age < forgottenAfter)
+  const own = kind === "block" ? recent.find((price) => price.block === block) : undefined
+  const guesses = recent.slice(0, compared).map((price) => gas < price.gas ? price.cost * gas / price.gas : price.cost)
+  return own?.cost ?? (guesses.length === 0 ? 0n : guesses.reduce(lower))
+}
+
+/** What the newest proof of a kind has cost, or more for a larger block. Undefined if there was none. */
+export const usualCost = ({ asked }: Prices, kind: string, gas = 0n): bigint | undefined => {
+  const newest = asked.find((price) => price.kind === kind)
+  return newest && (gas > newest.gas && newest.gas > 0n ? newest.cost * gas / newest.gas : newest.cost)
+}
+
+/** Decides on a block or a merge. These leave room in the budget for the proof for L1, without which none may be paid. */
+export const whyNotStart = (prices: Prices, product: Product, worth: bigint): Declined | undefined => {
+  const left = prices.left - lower(prices.left, leastCost(prices, { ...product, kind: "submission", gas: 0n }))
+  return whyNotBuy({ ...prices, left }, leastCost(prices, product), worth)
+}
+
+/** What the next block and a proof for L1 would cost together, if the budget has less. */
+export const budgetLacks = (prices: Prices): { readonly cost: bigint; readonly left: bigint } | undefined => {
+  const cost = (usualCost(prices, "block") ?? 0n) + (usualCost(prices, "submission") ?? 0n)
+  return cost > prices.left ? { cost, left: prices.left } : undefined
+}
+
+/** The least that it should cost to turn some proofs into one for L1. */
+export const leastAssembly = (prices: Prices, pieces: number): bigint => {
+  const costOf = (kind: string): bigint => leastCost(prices, { kind, block: 0, gas: 0n })
+  return costOf("submission") + BigInt(pieces - 1) * costOf("merge")
+}
+
+/**
+ * What a redundant proof of an update should cost (RW-4). Undefined until the node has bought each kind of proof,
+ * because a turn that stops halfway earns nothing.
+ *
+ * @param gases of the blocks that the node has to prove
+ */
+export const redundantCost = (prices: Prices, gases: ReadonlyArray<bigint>, merges: number): bigint | undefined => {
+  const costs = [
+    ...gases.map((gas) => usualCost(prices, "block", gas)),
+    ...Array.from({ length: merges }, () => usualCost(prices, "merge")),
+    usualCost(prices, "submission")
+  ]
+  return costs.every((cost) => cost !== undefined) ? costs.reduce((sum, cost) => sum + cost) : undefined
+}

@@ -1,0 +1,84 @@
+/**
+ * What the work on the blocks beyond the tip would earn now, and whether that is enough for the operator (OC-3, OC-8).
+ */
+import { ProverPrice, Wei } from "../Amount.ts"
+import type { RegisteredCheckpoint } from "../fees/Backlog.ts"
+import type { Atom } from "./Atom.ts"
+import { type Prices, whyNotStart } from "./Buying.ts"
+import { leafPay, mergePay, type PassedOver, passesOver, type PricedBlock, type WorkPolicy } from "./ReservationPrice.ts"
+import type { Reason } from "./Strategy.ts"
+
+/** What the planner knows of the ledger. */
+export interface OpenBlocks {
+  readonly tip: () => number
+  readonly at: (number: number) => PricedBlock
+  /** Whether this node's proof of a block would earn only the age bonus (RW-13). */
+  readonly substitutes: (number: number) => boolean
+}
+
+export class Earnings {
+  readonly #rules: Omit<WorkPolicy, "reservationPrice">
+  readonly #blocks: OpenBlocks
+  /** When L1 registered the checkpoints beyond the tip, oldest first. */
+  registered: ReadonlyArray<RegisteredCheckpoint> = []
+  /** The price at the last decision, in wei per prover gas. */
+  reservationPrice = ProverPrice.make(0n)
+  /** What the protocol reserve has for bonuses, in wei. */
+  reserve: bigint | undefined
+  /** What the settlement fund has for small pots, in wei. */
+  fund: bigint | undefined
+  /** L1 time of the last decision in seconds. */
+  second = 0n
+  /** Undefined unless the node buys its proofs. */
+  prices: Prices | undefined
+
+  constructor(rules: Omit<WorkPolicy, "reservationPrice">, blocks: OpenBlocks) {
+    this.#rules = rules
+    this.#blocks = blocks
+  }
+
+  /** When the first checkpoint at or beyond a block was registered. */
+  registeredAt(number: number): bigint | undefined {
+    return this.registered.find((checkpoint) => checkpoint.number >= number)?.registeredAt
+  }
+
+  passesOver(number: number): PassedOver | undefined {
+    return passesOver(...this.#leafTerms(number))
+  }
+
+  /** L1 divides the merge shares of an update's blocks equally among its merges (RW-3). */
+  worthOf({ from, kind, to }: Atom): bigint {
+    if (kind === "block") return leafPay(...this.#leafTerms(to))
+    const policy = this.#policy
+    let sum = 0n
+    for (let number = from + 1; number <= to; number++) sum += mergePay(this.#blocks.at(number), this.#ageOf(number), policy)
+    return sum / BigInt(to - from)
+  }
+
+  /** The reason not to buy an atom's proof. */
+  whyNotBuy(atom: Atom): Reason | undefined {
+    if (this.prices === undefined) return undefined
+    const gas = atom.kind === "block" ? this.#blocks.at(atom.to).proverGas : 0n
+    const why = whyNotStart(this.prices, { kind: atom.kind, block: atom.to, gas }, this.worthOf(atom))
+    return why && { _tag: "NotBought", why }
+  }
+
+  /** Seconds since the first checkpoint at or beyond a block was registered. */
+  #ageOf(number: number): bigint | undefined {
+    const since = this.registeredAt(number)
+    return since === undefined || since > this.second ? undefined : this.second - since
+  }
+
+  get #policy(): WorkPolicy {
+    const tip = this.#blocks.tip()
+    const reserve = this.reserve === undefined ? undefined : { amount: this.reserve, tip }
+    const fund = this.fund === undefined ? undefined : { amount: this.fund, tip }
+    return { ...this.#rules, reservationPrice: this.reservationPrice, reserve, fund }
+  }
+
+  #leafTerms(number: number): Parameters<typeof leafPay> {
+    const [block, age] = [this.#blocks.at(number), this.#ageOf(number)]
+    if (!this.#blocks.substitutes(number)) return [block, age, this.#policy]
+    return [{ ...block, proverFees: Wei.make(0n) }, age, { ...this.#policy, minPot: 0n }]
+  }
+}

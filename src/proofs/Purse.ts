@@ -1,0 +1,35 @@
+/**
+ * Lets a prover buy a proof from a service (OC-8). Amounts are in wei.
+ *
+ * A prover cannot keep its own record of purchases: its job may move to another host, and all hosts share one budget.
+ * So the job passes down its part of the node's record. The node does not read the prover's texts.
+ */
+import { Context, Effect } from "effect"
+import { ProvingFailed } from "./ProofSystem.ts"
+
+export interface Purse {
+  /** The text of the newest purchase for this proof, by any attempt. */
+  readonly latest: () => string | undefined
+  /** Stores a purchase that costs at most so much. Only after it has succeeded may the prover send its order. */
+  readonly buy: (text: string, cost: bigint) => Effect.Effect<void, ProvingFailed>
+  /** Corrects the newest purchase. Without one, it counts a cost that the prover has not asked for. */
+  readonly correct: (text: string | undefined, cost: bigint) => Effect.Effect<void>
+}
+
+/** The purse of the running attempt. */
+export const Purse = Context.Reference<Purse>("lignum/Purse", {
+  defaultValue: () => ({
+    latest: () => undefined,
+    buy: () =>
+      Effect.fail(
+        new ProvingFailed({
+          subject: "at a service",
+          reason: "the prover wants to buy a proof, and has no budget: " +
+            "give a node `buying.dailyBudget`, or `lignum check prover` the flag --budget",
+          retry: true,
+          byService: true
+        })
+      ),
+    correct: () => Effect.void
+  })
+})

@@ -1,0 +1,57 @@
+/**
+ * The purse of one attempt at a job (OC-8).
+ */
+import { Effect, Option } from "effect"
+import { explainDeclined } from "../../domain/planning/Buying.ts"
+import { defaultHintRules } from "../../domain/planning/Hint.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
+import { ProvingFailed } from "../../proofs/ProofSystem.ts"
+import type { Purse } from "../../proofs/Purse.ts"
+import type { Purchase, PurchaseBook } from "../store/Purchases.ts"
+import type { Jobs, JobSpec } from "./Jobs.ts"
+import { aboutOf, proverGasOf } from "./ProofJobs.ts"
+
+/** Two provers that begin the same work notice it within the grace period, and one stops. No money is spent before. */
+const coolingOff = defaultHintRules.grace
+
+const refusals = {
+  Outdated: "another attempt has bought it meanwhile",
+  Exhausted: "the service has charged for it too often today, without a valid proof"
+}
+
+export const purseOf = Effect.fnUntraced(function*(
+  book: PurchaseBook,
+  jobs: Jobs["Service"],
+  spec: JobSpec
+): Effect.fn.Return<Purse> {
+  const { id: job, kind, subject } = spec
+  const began = yield* uptime
+  let latest = yield* book.latest(job)
+  const next = (text: string | undefined, cost: bigint): Purchase => ({ job, number: (latest?.number ?? 0) + 1, text, cost })
+
+  const buy = Effect.fnUntraced(function*(text: string, cost: bigint) {
+    if (kind !== "submission") yield* Effect.sleep(Math.max(began + coolingOff - (yield* uptime), 0))
+    const block = Option.getOrUndefined(aboutOf(job))?.block.number ?? 0
+    const purchase = next(text, cost)
+    const verdict = yield* book.add(purchase, { kind, block, gas: yield* proverGasOf(spec) })
+    switch (verdict._tag) {
+      case "Stored":
+        return void (latest = purchase)
+      case "TooDear":
+      case "OverBudget":
+        // That is no failure of the job. Whoever needs it asks again when it is affordable.
+        return yield* Effect.andThen(jobs.cancel([job], explainDeclined(verdict)), Effect.never)
+      default:
+        return yield* new ProvingFailed({ subject, reason: refusals[verdict._tag], retry: verdict._tag === "Outdated" })
+    }
+  })
+
+  const correct = Effect.fnUntraced(function*(text: string | undefined, cost: bigint) {
+    const purchase = latest?.text === undefined ? next(text, cost) : { ...latest, text: text ?? latest.text, cost }
+    if (purchase.number === latest?.number && purchase.text === latest.text && cost === latest.cost) return
+    yield* book.put(purchase)
+    latest = purchase
+  })
+
+  return { latest: () => latest?.text, buy, correct }
+})

@@ -1,0 +1,174 @@
+/**
+ * The record of the proofs that an operator buys, and its budget (OC-8). Amounts are in wei.
+ *
+ * The invariants:
+ * - A purchase is stored before its order is sent, and every later attempt of its job gets it, on any host.
+ * - A purchase counts with the most that it can cost, until the prover corrects that. Those of any 24 hours stay within
+ *   the budget, because hosts add them one at a time.
+ * - An attempt adds a purchase only if it knows the newest one. So a host that wakes from a freeze cannot buy what
+ *   another host has bought meanwhile.
+ *
+ * The tables have migrations of their own, and exist only if the operator buys. So earlier versions still open the store.
+ */
+import { Context, Effect } from "effect"
+import { Migrator, SqlClient, type SqlError } from "effect/sql"
+import { day } from "../../domain/outbox/Budget.ts"
+import { type Declined, type Prices, type Product, whyNotBuy } from "../../domain/planning/Buying.ts"
+import { Database } from "./Database.ts"
+import { migrate } from "./migrate.ts"
+import { profitNote } from "./ProfitNote.ts"
+import { withoutNews } from "./Rows.ts"
+
+export interface BuyingLimits {
+  readonly dailyBudget: bigint
+  readonly atLoss: boolean
+}
+
+export interface Purchase {
+  readonly job: string
+  /** Counts the job's purchases, from 1. */
+  readonly number: number
+  /** The prover's text. Undefined for a cost that it has only reported. */
+  readonly text: string | undefined
+  readonly cost: bigint
+}
+
+/** `Outdated`: the job has a newer purchase. `Exhausted`: too many have cost money, and given no proof. */
+export type Verdict = Declined | { readonly _tag: "Stored" | "Outdated" | "Exhausted" }
+
+export interface PurchaseBook {
+  /** Notes what a job's proof earns. Call it before the job is submitted. */
+  readonly allow: (job: string, worth: bigint) => Effect.Effect<void>
+  readonly latest: (job: string) => Effect.Effect<Purchase | undefined>
+  /** Stores a new purchase if the operator's limits allow it. Remembers its price in any case. */
+  readonly add: (purchase: Purchase, product: Product) => Effect.Effect<Verdict>
+  /** Stores a purchase without asking, or replaces it. */
+  readonly put: (purchase: Purchase) => Effect.Effect<void>
+  readonly prices: Effect.Effect<Prices>
+}
+
+/** Undefined unless the operator buys proofs. */
+export const Purchases = Context.Reference<PurchaseBook | undefined>("lignum/Purchases", { defaultValue: () => undefined })
+
+/** A job gets so many purchases that cost money in a day. With a range program, its proof needs two. */
+const mostPaid = 4
+
+/** The number of prices to read of each kind of proof. */
+const pricesRead = 64
+
+/** No service keeps a proof for longer. */
+const keptFor = 30 * day
+
+const gwei = 10n ** 9n
+
+const migrations = Migrator.fromRecord({
+  "1_purchases": Effect.gen(function*() {
+    const sql = yield* SqlClient.SqlClient
+    // `gwei` is the cost, rounded up, so that the database can add up a day's purchases.
+    yield* sql`CREATE TABLE purchases (
+      job TEXT NOT NULL, number INTEGER NOT NULL, body TEXT NOT NULL, cost TEXT NOT NULL, gwei float8 NOT NULL, at BIGINT NOT NULL,
+      PRIMARY KEY (job, number)
+    )`
+    yield* sql`CREATE INDEX purchases_by_time ON purchases (at, gwei)`
+    yield* sql`CREATE TABLE proof_worths (job TEXT PRIMARY KEY, worth TEXT NOT NULL, at BIGINT NOT NULL)`
+    yield* sql`CREATE INDEX proof_worths_by_time ON proof_worths (at)`
+    yield* sql`CREATE TABLE proof_prices (
+      kind TEXT NOT NULL, block BIGINT NOT NULL, gas TEXT NOT NULL, cost TEXT NOT NULL, at BIGINT NOT NULL, PRIMARY KEY (kind, block)
+    )`
+    yield* sql`CREATE INDEX proof_prices_by_time ON proof_prices (kind, at)`
+  })
+})
+
+interface PurchaseRow {
+  readonly number: number
+  /** The text as JSON, because Postgres stores no NUL. */
+  readonly body: string
+  readonly cost: string
+  readonly age: number
+}
+
+interface PriceRow {
+  readonly kind: string
+  readonly block: number
+  readonly gas: string
+  readonly cost: string
+  readonly age: number
+}
+
+const bodyOf = ({ text }: Purchase): string => JSON.stringify(text ?? null)
+
+export const openPurchases = Effect.fnUntraced(function*(
+  { atLoss, dailyBudget }: BuyingLimits
+): Effect.fn.Return<PurchaseBook, never, Database> {
+  yield* migrate(migrations, "purchase_migrations")
+  const { commit, now, read, sql } = yield* Database
+  const { countProofs } = yield* profitNote
+  const write = <A>(work: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A> => Effect.orDie(commit(withoutNews(work)))
+
+  const purchasesOf = Effect.fnUntraced(function*(job: string) {
+    return yield* sql<PurchaseRow>`SELECT number, body, cost, CAST(${yield* now} - at AS float8) AS age
+      FROM purchases WHERE job = ${job} ORDER BY number DESC`
+  })
+
+  const funds = Effect.gen(function*() {
+    const [row] = yield* sql<{ spent: number | null }>`SELECT sum(gwei) AS spent FROM purchases WHERE at > ${yield* now} - ${day}`
+    const left = dailyBudget - BigInt(Math.ceil(row?.spent ?? 0)) * gwei
+    return { atLoss, left: left > 0n ? left : 0n }
+  })
+
+  /** Locking the profit makes hosts take turns. */
+  const inTurn = countProofs(0n)
+
+  const store = Effect.fnUntraced(function*(purchase: Purchase, before: ReadonlyArray<PurchaseRow>) {
+    const { cost, job, number } = purchase
+    yield* sql`INSERT INTO purchases (job, number, body, cost, gwei, at)
+      VALUES (${job}, ${number}, ${bodyOf(purchase)}, ${String(cost)}, ${Number((cost + gwei - 1n) / gwei)}, ${yield* now})
+      ON CONFLICT (job, number) DO UPDATE SET body = excluded.body, cost = excluded.cost, gwei = excluded.gwei`
+    yield* countProofs(cost - BigInt(before.find((row) => row.number === number)?.cost ?? 0))
+  })
+
+  const add = Effect.fnUntraced(function*(purchase: Purchase, { block, gas, kind }: Product): Effect.fn.Return<Verdict, SqlError.SqlError> {
+    const { cost, job, number } = purchase
+    yield* inTurn
+    const earlier = yield* purchasesOf(job)
+    // A commit whose answer is lost runs again.
+    if (earlier[0]?.number === number && earlier[0].body === bodyOf(purchase)) return { _tag: "Stored" }
+    if ((earlier[0]?.number ?? 0) >= number) return { _tag: "Outdated" }
+    if (earlier.filter((row) => row.age < day && row.cost !== "0").length >= mostPaid) return { _tag: "Exhausted" }
+    yield* sql`INSERT INTO proof_prices (kind, block, gas, cost, at) VALUES (${kind}, ${block}, ${String(gas)}, ${String(cost)}, ${yield* now})
+      ON CONFLICT (kind, block) DO UPDATE SET gas = excluded.gas, cost = excluded.cost, at = excluded.at`
+    const [allowed] = yield* sql<{ worth: string }>`SELECT worth FROM proof_worths WHERE job = ${job}`
+    const declined = whyNotBuy(yield* funds, cost, BigInt(allowed?.worth ?? 0))
+    return declined ?? (yield* Effect.as(store(purchase, earlier), { _tag: "Stored" } as const))
+  })
+
+  const pricesOf = Effect.fnUntraced(function*(kind: string) {
+    const rows = yield* sql<PriceRow>`SELECT kind, CAST(block AS float8) AS block, gas, cost, CAST(${yield* now} - at AS float8) AS age
+      FROM proof_prices WHERE kind = ${kind} ORDER BY at DESC, block DESC LIMIT ${pricesRead}`
+    return rows.map((row) => ({ ...row, gas: BigInt(row.gas), cost: BigInt(row.cost) }))
+  })
+
+  const prune = Effect.forEach(
+    ["purchases", "proof_worths", "proof_prices"],
+    (table) => Effect.flatMap(now, (time) => sql`DELETE FROM ${sql(table)} WHERE at < ${time} - ${sql.literal(String(keptFor))}`)
+  )
+  let allowed = 0
+
+  return {
+    allow: (job, worth) =>
+      write(Effect.gen(function*() {
+        yield* sql`INSERT INTO proof_worths (job, worth, at) VALUES (${job}, ${String(worth)}, ${yield* now})
+          ON CONFLICT (job) DO UPDATE SET worth = excluded.worth, at = excluded.at`
+        if (allowed++ % 1_000 === 0) yield* prune
+      })),
+    latest: (job) =>
+      Effect.map(Effect.orDie(read(purchasesOf(job))), ([row]) => {
+        return row && { job, number: row.number, text: JSON.parse(row.body) as string | null ?? undefined, cost: BigInt(row.cost) }
+      }),
+    add: (purchase, product) => write(add(purchase, product)),
+    put: (purchase) => write(Effect.flatMap(Effect.andThen(inTurn, purchasesOf(purchase.job)), (rows) => store(purchase, rows))),
+    prices: Effect.orDie(read(Effect.gen(function*() {
+      return { ...yield* funds, asked: (yield* Effect.forEach(["block", "merge", "submission"], pricesOf)).flat() }
+    })))
+  }
+})

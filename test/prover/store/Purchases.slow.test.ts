@@ -1,0 +1,56 @@
+// @module-tag realtime
+/** The record of bought proofs, as several hosts use it at once. */
+import { describe, expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Database } from "../../../src/prover/store/Database.ts"
+import { profitNote } from "../../../src/prover/store/ProfitNote.ts"
+import { openPurchases } from "../../../src/prover/store/Purchases.ts"
+import { makeStoreTables } from "../../../src/prover/store/StoreTables.ts"
+import { databases } from "./databases.ts"
+
+const gwei = 10n ** 9n
+const product = { kind: "block", block: 1, gas: 1n }
+const order = (job, number = 1, text = "an order\0") => ({ job, number, text, cost: 3n * gwei })
+
+for (const { hosts, name, tags } of databases()) {
+  const open = Effect.fnUntraced(function*(dailyBudget) {
+    const all = yield* hosts(3)
+    const opening = Effect.andThen(makeStoreTables, openPurchases({ dailyBudget, atLoss: true }))
+    const books = yield* Effect.forEach(all, (host) => Effect.provideContext(opening, host), { concurrency: "unbounded" })
+    return { books, onFirst: Effect.provideContext(all[0]) }
+  })
+
+  describe(`OC-8: purchases in ${name}`, { tags }, () => {
+    it.live("hosts that buy at once keep within one budget, which is free again after a day", () =>
+      Effect.gen(function*() {
+        const { books, onFirst } = yield* open(20n * gwei)
+        const buying = Array.from({ length: 18 }, (_, i) => books[i % 3].add(order(`job ${i}`), product))
+        const verdicts = yield* Effect.all(buying, { concurrency: "unbounded" })
+        expect(verdicts.filter(({ _tag }) => _tag === "Stored").length).toBe(6)
+        expect(yield* books[0].prices).toMatchObject({ left: 2n * gwei, asked: [{ ...product, cost: 3n * gwei }] })
+        const totals = { owner: "", snapshotAt: null, credited: 0n, claimed: 0n }
+        expect((yield* onFirst(Effect.flatMap(profitNote, ({ countCredits }) => countCredits(totals)))).proofs).toBe(18n * gwei)
+
+        yield* onFirst(Database.use(({ sql }) => sql`UPDATE purchases SET at = at - 86400000`))
+        yield* books[0].allow("job", 1n)
+        expect((yield* books[1].prices).left).toBe(20n * gwei)
+      }))
+
+    it.live("of two hosts with one job, only one buys, and a repeated commit counts once", () =>
+      Effect.gen(function*() {
+        const { books: [one, other] } = yield* open(20n * gwei)
+        const verdicts = [yield* one.add(order("job"), product), yield* one.add(order("job"), product), yield* other.add(order("job", 1, "other"), product)]
+        expect(verdicts.map(({ _tag }) => _tag)).toEqual(["Stored", "Stored", "Outdated"])
+        expect([yield* other.latest("job"), (yield* other.prices).left]).toEqual([order("job"), 17n * gwei])
+      }))
+
+    it.live("a job whose purchases give no proof cannot use up the budget", () =>
+      Effect.gen(function*() {
+        const { books: [book] } = yield* open(100n * gwei)
+        for (const number of [1, 2, 3, 4]) yield* book.add(order("job", number), product)
+        expect(yield* book.add(order("job", 5), product)).toEqual({ _tag: "Exhausted" })
+        yield* book.put({ ...order("job", 4), cost: 0n })
+        expect(yield* book.add(order("job", 5), product)).toEqual({ _tag: "Stored" })
+      }))
+  })
+}
