@@ -5,7 +5,8 @@
 #   programs  the programs that SP1 proves
 #   tests     for the quick mode: the EVM program without SP1's precompiles, one for recorded OP Stack blocks, and a range program
 #   circuit   Groth16 keys for development chains
-#   cuda      the command with SP1's prover for GPUs
+#   cuda      the command, and SP1's server for GPUs. It needs the CUDA toolkit
+#   stand-in  for tests: a program that imitates that server, and a proving service
 set -euo pipefail
 cd "$(dirname "$0")"
 mkdir -p "${SP1_BUILD:=build}/bin"
@@ -24,7 +25,8 @@ install_tools() {
   micromamba create --yes --quiet --channel conda-forge --prefix "$@" >&2
 }
 
-prover() {
+# Runs cargo with the tools that SP1's crates need.
+host_cargo() {
   install_tools "$tools" libprotobuf libclang
   # SP1 runs programs in a second binary. Its build script would start a nested build for that one,
   # unless this variable names a file. The command remembers the file's path.
@@ -32,10 +34,18 @@ prover() {
   touch -a "$SP1_CORE_RUNNER_OVERRIDE_BINARY"
   PROTOC="$tools/bin/protoc" LIBCLANG_PATH="$tools/lib" \
     BINDGEN_EXTRA_CLANG_ARGS="-I$(gcc -print-file-name=include)" RUSTFLAGS="-C target-cpu=native" \
-    cargo build --locked --profile host --target-dir "$out/host" \
-    --package lignum-sp1 --package sp1-core-executor-runner-binary "$@"
+    cargo "$@"
+}
+
+host_build() {
+  host_cargo build --locked --profile host --target-dir "$out/host" \
+    --package lignum-sp1 --package sp1-core-executor-runner-binary --bins "$@"
   install "$out/host/host/sp1-core-executor-runner-binary" "$SP1_CORE_RUNNER_OVERRIDE_BINARY"
   install "$out/host/host/lignum-sp1" "$out/bin"
+}
+
+prover() {
+  host_build
   cargo build --locked --release --target-dir "$out/native" --package evm-dry-run
   cargo build --locked --release --target-dir "$out/native" --package op-evm-dry-run
   install "$out"/native/release/{evm,op-evm}-dry-run "$out/bin"
@@ -93,14 +103,22 @@ circuit() {
   "$out/bin/lignum-sp1" circuit contract "$folder"
 }
 
+# cargo checks the hash of each crate. SP1's own client would download a binary, and check nothing.
 cuda() {
-  prover --features cuda
+  command -v nvcc > /dev/null || fail "SP1's server for GPUs needs the CUDA toolkit, and nvcc is not on the PATH."
+  prover
+  host_cargo install --locked --root "$out" --target-dir "$out/cuda" sp1-gpu-server@6.10.0
+}
+
+stand-in() {
+  host_build --example stand-in
+  install "$out/host/host/examples/stand-in" "$out/bin/sp1-stand-in"
 }
 
 (($# > 0)) || set -- prover programs
 for part in "$@"; do
-  [[ $part =~ ^(prover|programs|tests|circuit|cuda)$ ]] ||
-    fail "there is no part \"$part\". Name prover, programs, tests, circuit or cuda."
+  [[ $part =~ ^(prover|programs|tests|circuit|cuda|stand-in)$ ]] ||
+    fail "there is no part \"$part\". Name prover, programs, tests, circuit, cuda or stand-in."
 done
 command -v cargo > /dev/null || fail "it needs Rust 1.95, and finds no cargo."
 for part in "$@"; do "$part"; done

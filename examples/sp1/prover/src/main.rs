@@ -4,14 +4,17 @@ mod circuit;
 mod dry_run;
 mod evm;
 mod genesis;
+mod gpu;
 mod key_folder;
 mod make_keys;
 mod messages;
 mod op_evm;
+mod processes;
 mod provers;
 mod requests;
 mod schedule;
 mod serve;
+mod service;
 mod sp1;
 mod step;
 mod task;
@@ -21,6 +24,9 @@ use clap::Parser;
 use key_folder::KeyFolder;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+
+/// SP1 recurses too deeply for the usual stack of a thread.
+const STACK: usize = 256 << 20;
 
 #[derive(Parser)]
 #[command(name = "lignum-sp1", about = "Proves a rollup's blocks with SP1 for a lignum node")]
@@ -46,8 +52,7 @@ enum Command {
 
 fn main() -> ExitCode {
     let command = Command::parse();
-    // SP1 recurses too deeply for the main thread's stack.
-    let thread = std::thread::Builder::new().stack_size(256 << 20).spawn(|| run(command));
+    let thread = std::thread::Builder::new().stack_size(STACK).spawn(|| run(command));
     match thread.expect("a thread starts").join() {
         Ok(Ok(())) => ExitCode::SUCCESS,
         Ok(Err(error)) => {

@@ -6,6 +6,38 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use statement::{Claim, Header};
 use std::path::PathBuf;
 
+/// The node's first line.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Start {
+    pub role: Role,
+    pub workers: usize,
+    /// Whether the node can store purchases.
+    pub purchases: bool,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    #[default]
+    Prove,
+    Verify,
+}
+
+/// The MiB that each kind of request needs on this host.
+#[derive(Serialize)]
+pub struct Memory {
+    prove: u64,
+    merge: u64,
+    encode: u64,
+}
+
+impl Memory {
+    pub fn each(mebibytes: u64) -> Self {
+        Self { prove: mebibytes, merge: mebibytes, encode: mebibytes }
+    }
+}
+
 #[derive(Deserialize)]
 #[serde(tag = "request", rename_all = "lowercase")]
 pub enum Request {

@@ -2,13 +2,14 @@
 
 use crate::key_folder::KeyFolder;
 use crate::messages::{JsonHeader, Part, Request, Witness, unhex};
-use crate::provers::{self, Prover};
+use crate::provers::{self, Executed, Prover};
 use crate::sp1::{Execution, Inner, Run};
 use crate::step::Step;
 use crate::task::{Task, invalid};
 use crate::{dry_run, evm, read, write};
 use anyhow::{Context, Result};
 use statement::{Address, Claim, Frames, Header, Input, Mode, frames, surcharge};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 /// Returns the word of the answer.
 pub fn answer(
@@ -23,20 +24,20 @@ pub fn answer(
         Request::Prove { statement, witness, output } => {
             let [leaf] = &statement.leaves[..] else { return Err(invalid("a leaf has one block")) };
             let run = work.leaf(witness, leaf.prover.0)?;
-            write(output, work.compress(run, statement.claim())?)?;
+            write(output, work.compress(run, leaf.prover.0, statement.claim())?)?;
         }
         Request::Merge { statement, left, right, merger, output } => {
             let mode = Mode::Merge { left: left.statement.claim(), right: right.statement.claim() };
             let run = work.run(merger.0, mode, vec![work.inner(left)?, work.inner(right)?]);
-            write(output, work.compress(run, statement.claim())?)?;
+            write(output, work.compress(run, merger.0, statement.claim())?)?;
         }
         Request::Encode { submitter, parts, ancestry, output } => {
             let [part] = &parts[..] else { return Err(invalid("an update has one merged proof")) };
             let ancestry = ancestry.iter().map(header).collect::<Result<_>>()?;
             let mode = Mode::Settle { claim: part.statement.claim(), ancestry };
             let run = work.run(submitter.0, mode, vec![work.inner(part)?]);
-            let public_values = work.execute(&run)?.public_values;
-            write(output, prover.for_l1(run, &public_values, task)?)?;
+            let executed = work.execute(run, &keys.verifying_key, Some(submitter.0))?;
+            write(output, prover.for_l1(executed, task)?)?;
         }
     }
     Ok("done")
@@ -82,23 +83,31 @@ impl Work<'_> {
     }
 
     /// If the rollup has a range program, the witness's first frame is that program's input. The
-    /// leaf gets the public values in its place. The range proof names no prover, so it never
-    /// leaves this host: a rival could put a leaf of its own around it, and be paid.
+    /// leaf gets the public values in its place. The range proof names no prover, so it stays
+    /// with the operator: a rival could put a leaf of its own around it, and be paid.
     fn prove_range(&self, witness: Vec<u8>) -> Result<(Vec<u8>, Vec<Inner>)> {
         let Some(range) = &self.keys.range else { return Ok((witness, vec![])) };
         let mut rest = Frames(&witness);
         let input = rest.bytes().map_err(invalid)?.to_vec();
         let run = Run { elf: range.elf.clone(), input, inner: vec![] };
-        let outputs = self.execute(&run)?.public_values;
-        let proof = self.prover.compress(run, &outputs, self.task)?;
+        let executed = self.execute(run, &range.verifying_key, None)?;
+        let outputs = executed.execution.public_values.clone();
+        let proof = self.prover.compress(executed, self.task)?;
         let inner = Inner { proof, verifying_key: range.verifying_key.clone() };
         Ok(([&frames([outputs]), rest.0].concat(), vec![inner]))
     }
 
     /// SP1 would spend its half hour on a run that panics, too. An execution finds that in seconds.
-    fn execute(&self, run: &Run) -> Result<Execution> {
+    fn execute<'a>(
+        &self,
+        run: Run,
+        verifying_key: &'a [u8],
+        account: Option<Address>,
+    ) -> Result<Executed<'a>> {
         let bare = Run { elf: run.elf.clone(), input: run.input.clone(), inner: vec![] };
-        self.outcome_of(&Step::Execute(bare))
+        let step = if self.prover.offer().needs_gas { Step::Measure } else { Step::Execute };
+        let execution = in_turn(self.task, || self.outcome_of(&step(bare)))?;
+        Ok(Executed { run, execution, verifying_key, account })
     }
 
     fn outcome_of(&self, step: &Step) -> Result<Execution> {
@@ -106,13 +115,25 @@ impl Work<'_> {
         outcome.map_err(invalid)
     }
 
-    fn compress(&self, run: Run, claim: Claim) -> Result<Vec<u8>> {
-        let public_values = self.execute(&run)?.public_values;
-        if public_values != claim.public_values(&self.keys.program) {
+    fn compress(&self, run: Run, account: Address, claim: Claim) -> Result<Vec<u8>> {
+        let executed = self.execute(run, &self.keys.verifying_key, Some(account))?;
+        if executed.execution.public_values != claim.public_values(&self.keys.program) {
             return Err(invalid("the statement does not follow from the request's other fields"));
         }
-        self.prover.compress(run, &public_values, self.task)
+        self.prover.compress(executed, self.task)
     }
+}
+
+/// Lets one execution run for each four cores. A service may have dozens of requests open, and
+/// their executions would not fit into the memory together.
+fn in_turn<T>(task: &Task, execute: impl FnOnce() -> Result<T>) -> Result<T> {
+    static RUNNING: AtomicUsize = AtomicUsize::new(0);
+    let most = std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(4));
+    let one_more = |count| (count < most).then_some(count + 1);
+    task.wait_for(|| RUNNING.fetch_update(Relaxed, Relaxed, one_more).ok())?;
+    let result = execute();
+    RUNNING.fetch_sub(1, Relaxed);
+    result
 }
 
 fn header(json: &JsonHeader) -> Result<Header> {

@@ -12,7 +12,7 @@ use sp1_primitives::SP1Field;
 use sp1_prover::build::build_constraints_and_witness;
 use sp1_recursion_gnark_ffi::{GnarkWitness, Groth16Bn254Prover};
 use sp1_verifier::compressed::SP1CompressedVerifier;
-use sp1_verifier::{Groth16Bn254Proof, SP1Proof};
+use sp1_verifier::{GROTH16_VK_BYTES, Groth16Bn254Proof, Groth16Verifier, SP1Proof};
 use statement::ProgramKey;
 use std::io::Read;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -93,10 +93,6 @@ pub fn do_step() -> Result<Vec<u8>> {
             let (_, witness) = build_constraints_and_witness(&wrapped.vk, &wrapped.proof)?;
             for_l1(&Groth16Bn254Prover::new().prove(witness, &circuit))?
         }
-        #[cfg(feature = "cuda")]
-        Step::Cuda { run, device, for_l1 } => {
-            engine::runtime()?.block_on(cuda(&run, device, for_l1))?
-        }
     })
 }
 
@@ -108,7 +104,7 @@ fn start(arity: usize) -> Result<CpuProver> {
     })
 }
 
-fn stdin(run: &Run) -> Result<SP1Stdin> {
+pub fn stdin(run: &Run) -> Result<SP1Stdin> {
     let mut stdin = SP1Stdin::from(&run.input);
     for Inner { proof, verifying_key } in &run.inner {
         let SP1Proof::Compressed(proof) = bincode::deserialize(proof)? else {
@@ -139,15 +135,15 @@ fn for_l1(proof: &Groth16Bn254Proof) -> Result<Vec<u8>> {
     Ok([&proof.groth16_vkey_hash[..4], &hex::decode(&proof.encoded_proof)?].concat())
 }
 
-#[cfg(feature = "cuda")]
-async fn cuda(run: &Run, device: u32, groth16: bool) -> Result<Vec<u8>> {
-    use sp1_prover_types::network_base_types::ProofMode;
-    let mode = if groth16 { ProofMode::Groth16 } else { ProofMode::Compressed };
-    let prover = sp1_cuda::CudaProver::new_with_id(device).await?;
-    let key = prover.setup(run.elf.as_slice().into()).await?;
-    match prover.prove_with_mode(&key, stdin(run)?, SP1Context::default(), mode).await?.proof {
-        SP1Proof::Groth16(proof) => for_l1(&proof),
-        compressed => Ok(bincode::serialize(&compressed)?),
+/// Returns the bytes for L1, if SP1's official verifier accepts them.
+pub fn verified_for_l1(proof: &SP1Proof, key: &ProgramKey, values: &[u8]) -> Result<Vec<u8>> {
+    let SP1Proof::Groth16(proof) = proof else { bail!("it is not a Groth16 proof") };
+    let (bytes, key) = (for_l1(proof)?, format!("0x{}", hex::encode(key.0)));
+    ensure!(bytes.len() == 356, "it has {} bytes, and L1 takes 356", bytes.len());
+    match catch_unwind(|| Groth16Verifier::verify(&bytes, values, &key, &GROTH16_VK_BYTES)) {
+        Ok(Ok(())) => Ok(bytes),
+        Ok(Err(reason)) => bail!("SP1's verifier refuses it: {reason}"),
+        Err(_) => bail!("SP1's verifier panics on it"),
     }
 }
 

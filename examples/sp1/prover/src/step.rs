@@ -4,6 +4,7 @@
 //! standard output, where the node allows only messages. A child process solves all three. Its
 //! price is SP1's start, about a minute of CPU for each step.
 
+use crate::processes::abandon;
 use crate::sp1::{PHASE_MARK, Run};
 use crate::task::{Stop, Task};
 use crate::{read, write};
@@ -26,12 +27,6 @@ pub enum Step {
         wrapped: Vec<u8>,
         circuit: PathBuf,
         keys: statement::Hash,
-    },
-    #[cfg(feature = "cuda")]
-    Cuda {
-        run: Run,
-        device: u32,
-        for_l1: bool,
     },
     /// Executes with SP1's own settings, because others change the gas that it reports.
     Measure(Run),
@@ -72,8 +67,6 @@ impl Step {
             Self::Compress(_) => "merging",
             Self::Wrap(_) => "wrapping",
             Self::Groth16 { .. } => "proving with Groth16",
-            #[cfg(feature = "cuda")]
-            Self::Cuda { .. } => "proving on the GPU",
         }
     }
 
@@ -153,28 +146,4 @@ fn wait(child: &mut Child, task: &Task) -> Result<(ExitStatus, libc::rusage)> {
     abandon(child.id() as i32);
     child.wait()?;
     Err(Stop::Cancelled.into())
-}
-
-/// Kills a step. SP1 runs the program in a further process, and shares files in memory with it.
-/// Both would outlive the step.
-fn abandon(pid: i32) {
-    // SAFETY: `kill` takes no pointers. Nobody has waited for these processes, so the ids are theirs.
-    unsafe { libc::kill(pid, libc::SIGSTOP) };
-    let text = |path: PathBuf| std::fs::read_to_string(path).unwrap_or_default();
-    let maps = text(format!("/proc/{pid}/maps").into());
-    for thread in std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten() {
-        let children = text(thread.path().join("children"));
-        children.split_whitespace().filter_map(|id| id.parse().ok()).for_each(abandon);
-    }
-    unsafe { libc::kill(pid, libc::SIGKILL) };
-    // The names of one run's files and semaphores all contain the same 28 characters.
-    let runs: Vec<&str> = maps
-        .match_indices("/dev/shm/sp1_")
-        .filter_map(|(at, _)| maps.get(at + 9..at + 37))
-        .collect();
-    for file in std::fs::read_dir("/dev/shm").into_iter().flatten().flatten() {
-        if runs.iter().any(|run| file.file_name().to_string_lossy().contains(run)) {
-            std::fs::remove_file(file.path()).ok();
-        }
-    }
 }

@@ -1,0 +1,229 @@
+//! Proves on GPUs. Each card has a thread, which keeps one server running and gives it one proof at
+//! a time. No real GPU has run this code.
+//!
+//! SP1's own client does not fit. It downloads the server without checking a hash, waits only a
+//! second for it, and cannot tell when it hangs. So this module starts the server itself, and speaks
+//! the client's protocol.
+//!
+//! A card takes a proof only while its server is ready. So a broken card does not use up the
+//! attempts of jobs that the other cards could do.
+
+mod server;
+
+use crate::key_folder::KeyFolder;
+use crate::messages::Memory;
+use crate::provers::{Engine, Offer, Wanted, variable};
+use crate::task::{TICK, Task, now};
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use server::{Launch, Server};
+use sp1_core_machine::io::SP1Stdin;
+use sp1_verifier::ProofFromNetwork;
+use statement::{Hash, sha256};
+use std::collections::{BTreeMap, VecDeque};
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixListener, UnixStream};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, Weak};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+/// The MiB of the host's memory that SP1's manual asks for each card.
+const USUAL_MEMORY: u64 = 16_000;
+
+/// A proof for the next free card. It is abandoned when its request drops it.
+struct Ticket {
+    program: Hash,
+    stdin: SP1Stdin,
+    for_l1: bool,
+    deadline: u64,
+    is_taken: AtomicBool,
+    result: Mutex<Option<Result<ProofFromNetwork>>>,
+}
+
+struct Shared {
+    launch: Launch,
+    queue: Mutex<VecDeque<Weak<Ticket>>>,
+    /// Why a card's server did not start, while the card waits for its next try.
+    faults: Mutex<BTreeMap<u32, String>>,
+    is_closing: AtomicBool,
+}
+
+pub struct Cards {
+    shared: Arc<Shared>,
+    threads: Vec<JoinHandle<()>>,
+    memory: u64,
+    needs_circuit: bool,
+    _locks: Vec<UnixListener>,
+}
+
+impl Cards {
+    pub fn start(keys: &KeyFolder) -> Result<Self> {
+        let devices = devices(&variable("SP1_GPU").unwrap_or_default())?;
+        let memory = variable("SP1_GPU_MEMORY").map_or(Ok(USUAL_MEMORY), |text| text.parse());
+        let memory = memory.context("SP1_GPU_MEMORY must be a number of MiB, like 16000")?;
+        let locks = devices.iter().copied().map(lock).collect::<Result<_>>()?;
+        let shared = Arc::new(Shared {
+            launch: Launch::new(keys)?,
+            queue: Mutex::default(),
+            faults: Mutex::default(),
+            is_closing: AtomicBool::new(false),
+        });
+        let spawn = |device| {
+            let card = Card { device, shared: shared.clone() };
+            std::thread::Builder::new().stack_size(crate::STACK).spawn(move || card.run())
+        };
+        let threads = devices.into_iter().map(spawn).collect::<Result<_, _>>()?;
+        Ok(Self { shared, threads, memory, needs_circuit: keys.circuit.is_some(), _locks: locks })
+    }
+
+    /// Why no card will take a ticket.
+    fn hindrance(&self, ticket: &Ticket) -> Option<anyhow::Error> {
+        let faults = self.shared.faults.lock().unwrap();
+        if faults.len() == self.threads.len() {
+            return Some(anyhow!(faults.values().cloned().collect::<Vec<_>>().join("; ")));
+        }
+        (now() >= ticket.deadline).then(|| anyhow!("no GPU was free before the deadline"))
+    }
+}
+
+impl Engine for Cards {
+    fn offer(&self) -> Offer {
+        let memory = Some(Memory::each(self.memory));
+        Offer { workers: Some(self.threads.len()), memory, ..Offer::default() }
+    }
+
+    fn prove(&self, wanted: &Wanted, task: &Task) -> Result<Vec<u8>> {
+        if wanted.for_l1 && self.needs_circuit {
+            self.shared.launch.link_circuit()?;
+        }
+        let ticket = Arc::new(Ticket {
+            program: sha256(&wanted.executed.run.elf),
+            stdin: wanted.stdin.clone(),
+            for_l1: wanted.for_l1,
+            deadline: task.terms.deadline.unwrap_or(u64::MAX),
+            is_taken: AtomicBool::new(false),
+            result: Mutex::default(),
+        });
+        // An update is already worth money, so its proof goes first.
+        let enqueue = if wanted.for_l1 { VecDeque::push_front } else { VecDeque::push_back };
+        enqueue(&mut self.shared.queue.lock().unwrap(), Arc::downgrade(&ticket));
+        task.enter("waiting for a GPU");
+        let made = task.wait_for(|| {
+            if !ticket.is_taken.load(Relaxed) {
+                return self.hindrance(&ticket).map(Err);
+            }
+            task.enter("proving on a GPU");
+            ticket.result.lock().unwrap().take()
+        })??;
+        wanted.accept(&made).context("a GPU has made a false proof")
+    }
+}
+
+impl Drop for Cards {
+    fn drop(&mut self) {
+        self.shared.is_closing.store(true, Relaxed);
+        self.threads.drain(..).for_each(|thread| drop(thread.join()));
+    }
+}
+
+fn devices(list: &str) -> Result<Vec<u32>> {
+    let mut devices = Vec::new();
+    for word in list.split(|it: char| it == ',' || it.is_whitespace()).filter(|it| !it.is_empty()) {
+        let Ok(device) = word.parse() else {
+            bail!("SP1_GPU has \"{word}\". List the cards by their numbers, like 0,1,2,3")
+        };
+        ensure!(!devices.contains(&device), "SP1_GPU names card {device} twice");
+        devices.push(device);
+    }
+    ensure!(!devices.is_empty(), "SP1_GPU names no card. List their numbers, like 0,1,2,3");
+    Ok(devices)
+}
+
+/// A second server would take the first one's socket, and find the card's memory full. The lock is
+/// an abstract socket: it ends with its process, and holds across users and private folders.
+fn lock(device: u32) -> Result<UnixListener> {
+    let remedy = "Stop it, or name other cards in SP1_GPU";
+    let name = SocketAddr::from_abstract_name(format!("lignum-sp1 GPU {device}"))?;
+    let Ok(lock) = UnixListener::bind_addr(&name) else {
+        bail!("another node on this machine uses GPU {device}. {remedy}")
+    };
+    let is_free = UnixStream::connect(sp1_cuda::client::socket_path(device)).is_err();
+    ensure!(is_free, "another program's sp1-gpu-server uses GPU {device}. {remedy}");
+    Ok(lock)
+}
+
+struct Card {
+    device: u32,
+    shared: Arc<Shared>,
+}
+
+impl Card {
+    fn run(&self) {
+        let Shared { faults, launch, .. } = &*self.shared;
+        let mut failures = 0;
+        while self.go_on().is_ok() {
+            let began = Instant::now();
+            let reason = match Server::start(launch, self.device, &mut || self.go_on()) {
+                Ok(server) => self.work(server, began.elapsed(), &mut failures),
+                Err(reason) => {
+                    faults.lock().unwrap().insert(self.device, self.describe(&reason));
+                    failures += 1;
+                    reason
+                }
+            };
+            let until = Instant::now() + Duration::from_secs((1 << failures.min(7)) / 2);
+            if self.go_on().is_ok() {
+                eprintln!("{}. Its server starts again", self.describe(&reason));
+            }
+            while Instant::now() < until && self.go_on().is_ok() {
+                std::thread::sleep(TICK);
+            }
+            faults.lock().unwrap().remove(&self.device);
+        }
+    }
+
+    /// Proves until the server is of no more use, and says why.
+    fn work(&self, mut server: Server, start: Duration, failures: &mut u32) -> anyhow::Error {
+        loop {
+            if let Err(reason) = self.go_on().and_then(|()| server.expect_alive()) {
+                *failures += 1;
+                return reason;
+            }
+            let next = self.shared.queue.lock().unwrap().pop_front();
+            let Some(ticket) = next.and_then(|it| it.upgrade()) else {
+                std::thread::sleep(TICK);
+                continue;
+            };
+            ticket.is_taken.store(true, Relaxed);
+            let mut abandoned = None;
+            let made = server.prove(&ticket.program, &ticket.stdin, ticket.for_l1, &mut || {
+                // Only a restart ends a proof. So the card waits for as long as a restart takes.
+                if Arc::strong_count(&ticket) == 1 {
+                    let since: &Instant = abandoned.get_or_insert_with(Instant::now);
+                    ensure!(since.elapsed() < start, "its proof was cancelled");
+                }
+                ensure!(now() < ticket.deadline, "its proof was not ready at the deadline");
+                self.go_on()
+            });
+            let deliver = |result| *ticket.result.lock().unwrap() = Some(result);
+            match made {
+                Ok(proof) => deliver(Ok(proof)),
+                Err(reason) => {
+                    *failures += u32::from(abandoned.is_none());
+                    deliver(Err(anyhow!(self.describe(&reason))));
+                    return reason;
+                }
+            }
+            *failures = 0;
+        }
+    }
+
+    fn describe(&self, reason: &anyhow::Error) -> String {
+        format!("GPU {}: {reason:#}", self.device)
+    }
+
+    fn go_on(&self) -> Result<()> {
+        ensure!(!self.shared.is_closing.load(Relaxed), "the command ends");
+        Ok(())
+    }
+}
