@@ -122,6 +122,22 @@ groups:
           summary: "A host fails at every proof. It gets jobs less and less often. That is only a warning while other hosts prove."
           description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. A ledger that serves wrong witnesses can have the same effect. The host keeps trying, and `lignum jobs list` shows at which block. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProofServiceFailing
+        expr: "lignum_condition{code=\"ProofServiceFailing\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "The service from which the node buys its proofs makes none: it is down, refuses, gets no bids, or the balance there is empty."
+          description: "Fix what the reason names, or ask the service. The node tries again every minute, and buys no proof twice."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProofBudgetSpent
+        expr: "lignum_condition{code=\"ProofBudgetSpent\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The proofs that the node has bought in the last 24 hours leave too little of its budget for another."
+          description: "Raise `buying.dailyBudget`, or wait. The node goes on when its purchases are a day old."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointTooFar
         expr: "lignum_condition{code=\"CheckpointTooFar\"} == 1"
         labels:

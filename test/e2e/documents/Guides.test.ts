@@ -80,7 +80,22 @@ const listed = {
     "run by test/rollup/watch/Watch.slow.test.ts": ["lignum watch --join join.json --l1 https://l1.example --once"],
     "run by test/e2e/guides/Service.heavy.test.ts": ["lignum watch --join join.json --l1 https://l1.example --port 4700"]
   },
-  "docs/prover/proving.md": {
+  "docs/prover/your-prover.md": {
+    "run by test/e2e/sp1/Checks.long.test.ts, with other paths, and stand-ins for GPUs and the service": [
+      "SP1_BUILD=/opt/sp1 examples/sp1/build.sh prover",
+      "export PATH=/opt/sp1/bin:$PATH",
+      "export SP1_GPU=0,1,2,3",
+      "export SP1_NETWORK_URL=https://rpc.mainnet.succinct.xyz SP1_KEY_FILE=$PWD/service.key",
+      "export SP1_MAX_PRICE=0.5 SP1_ETH_PER_PROVE=0.0002",
+      "lignum check prover keys --ledger https://rollup.example --l1 https://l1.example",
+      `lignum check prover keys --ledger https://rollup.example --l1 https://l1.example --budget "0.001 ETH"`
+    ],
+    "NOT RUN: they need the internet, or CUDA": [
+      "mkdir -p /opt/sp1/circuit",
+      "curl -fL https://sp1-circuits.s3-us-east-2.amazonaws.com/v6.1.0-groth16.tar.gz | tar -xz -C /opt/sp1/circuit",
+      "export SP1_CIRCUIT=/opt/sp1/circuit",
+      "SP1_BUILD=/opt/sp1 examples/sp1/build.sh cuda"
+    ],
     "NOT RUN: they download and build another project": [
       "sudo apt install git build-essential cmake nasm m4 xz-utils wget",
       "git clone --recurse-submodules https://github.com/iden3/rapidsnark",
