@@ -107,7 +107,8 @@ circuit() {
 cuda() {
   command -v nvcc > /dev/null || fail "SP1's server for GPUs needs the CUDA toolkit, and nvcc is not on the PATH."
   prover
-  host_cargo install --locked --root "$out" --target-dir "$out/cuda" sp1-gpu-server@6.10.0
+  command -v cmake > /dev/null || install_tools "$out/cmake" cmake
+  PATH="$PATH:$out/cmake/bin" host_cargo install --locked --root "$out" --target-dir "$out/cuda" sp1-gpu-server@6.10.0
 }
 
 stand-in() {

@@ -7,6 +7,9 @@
 import { Context, Effect } from "effect"
 import { ProvingFailed } from "./ProofSystem.ts"
 
+/** `lost`: the service has charged, and has given no valid proof. */
+export type Outcome = "delivered" | "lost"
+
 export interface Purse {
   /** The text of the newest purchase for this proof, by any attempt. */
   readonly latest: () => string | undefined
@@ -14,6 +17,8 @@ export interface Purse {
   readonly buy: (text: string, cost: bigint) => Effect.Effect<void, ProvingFailed>
   /** Corrects the newest purchase. Without one, it counts a cost that the prover has not asked for. */
   readonly correct: (text: string | undefined, cost: bigint) => Effect.Effect<void>
+  /** Notes whether the purchases have given the proof. */
+  readonly conclude: (outcome: Outcome) => Effect.Effect<void>
 }
 
 /** The purse of the running attempt. */
@@ -30,6 +35,7 @@ export const Purse = Context.Reference<Purse>("lignum/Purse", {
           byService: true
         })
       ),
-    correct: () => Effect.void
+    correct: () => Effect.void,
+    conclude: () => Effect.void
   })
 })

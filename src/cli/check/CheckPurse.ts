@@ -18,6 +18,7 @@ export const checkPurse = (budget: bigint): Purse => {
         left -= cost
         return Effect.logInfo(`buys a proof for at most ${shortAmount(cost)}`)
       }),
-    correct: () => Effect.void
+    correct: () => Effect.void,
+    conclude: () => Effect.void
   }
 }

@@ -60,7 +60,7 @@ const finding = (rule: Rule, problem: string): Finding => new Finding({ problem,
 /** Makes every failure of the command a finding. */
 const by = (rule: Rule) => <A, R>(step: Effect.Effect<A, { readonly message: string }, R>): Effect.Effect<A, Finding, R> =>
   step.pipe(
-    Effect.mapError(({ message }) => finding(rule, message)),
+    Effect.mapError((error) => "byService" in error ? new Finding({ problem: error.message, advice: {} }) : finding(rule, error.message)),
     Effect.catchDefect((defect) => Effect.fail(finding(rule, defect instanceof Error ? defect.message : String(defect))))
   )
 

@@ -94,6 +94,9 @@ export const budgetLacks = (prices: Prices): { readonly cost: bigint; readonly l
   return cost > prices.left ? { cost, left: prices.left } : undefined
 }
 
+/** The last block of the newest proof for L1 that a command has asked to buy. */
+export const lastOrdered = ({ asked }: Prices): number | undefined => asked.find(({ kind }) => kind === "submission")?.block
+
 /** The least that it should cost to turn some proofs into one for L1. */
 export const leastAssembly = (prices: Prices, pieces: number): bigint => {
   const costOf = (kind: string): bigint => leastCost(prices, { kind, block: 0, gas: 0n })

@@ -152,6 +152,8 @@ export const startProcess = Effect.fnUntraced(function*(
     /** A request that fails at its deadline needs more time at its next attempt. */
     const conclude = Effect.fnUntraced(function*(last: Answer) {
       if (last.cost !== undefined) yield* purse.correct(undefined, last.cost)
+      if ("done" in last) yield* purse.conclude("delivered")
+      if ("failed" in last && !last.unavailable && last.cost !== undefined) yield* purse.conclude("lost")
       if (!("failed" in last) || hasAdvanced || (yield* Clock.currentTimeMillis) < 1_000 * deadline) return last
       return { ...last, failed: `${last.failed.slice(0, 120)}, after nearly ${Duration.format(limit.within)}${limit.remark}` }
     })

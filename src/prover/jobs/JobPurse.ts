@@ -15,8 +15,12 @@ import { aboutOf, proverGasOf } from "./ProofJobs.ts"
 const coolingOff = defaultHintRules.grace
 
 const refusals = {
-  Outdated: "another attempt has bought it meanwhile",
-  Exhausted: "the service has charged for it too often today, without a valid proof"
+  Outdated: { reason: "another attempt has bought it meanwhile" },
+  JobLoses: { reason: "the service has charged for it twice without a valid proof, so the node waits for an hour" },
+  ServiceLoses: {
+    reason: "the service has charged for three orders in a row without a valid proof, so the node buys nothing for an hour",
+    byService: true
+  }
 }
 
 export const purseOf = Effect.fnUntraced(function*(
@@ -42,7 +46,7 @@ export const purseOf = Effect.fnUntraced(function*(
         // That is no failure of the job. Whoever needs it asks again when it is affordable.
         return yield* Effect.andThen(jobs.cancel([job], explainDeclined(verdict)), Effect.never)
       default:
-        return yield* new ProvingFailed({ subject, reason: refusals[verdict._tag], retry: verdict._tag === "Outdated" })
+        return yield* new ProvingFailed({ subject, retry: true, ...refusals[verdict._tag] })
     }
   })
 
@@ -53,5 +57,7 @@ export const purseOf = Effect.fnUntraced(function*(
     latest = purchase
   })
 
-  return { latest: () => latest?.text, buy, correct }
+  const conclude: Purse["conclude"] = (outcome) => Effect.suspend(() => latest ? book.conclude(latest, outcome) : Effect.void)
+
+  return { latest: () => latest?.text, buy, correct, conclude }
 })

@@ -7,6 +7,7 @@
  *   the budget, because hosts add them one at a time.
  * - An attempt adds a purchase only if it knows the newest one. So a host that wakes from a freeze cannot buy what
  *   another host has bought meanwhile.
+ * - A service that charges and gives no proofs cannot use up the budget, because lost purchases pause the buying.
  *
  * The tables have migrations of their own, and exist only if the operator buys. So earlier versions still open the store.
  */
@@ -14,6 +15,7 @@ import { Context, Effect } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { day } from "../../domain/outbox/Budget.ts"
 import { type Declined, type Prices, type Product, whyNotBuy } from "../../domain/planning/Buying.ts"
+import type { Outcome } from "../../proofs/Purse.ts"
 import { Database } from "./Database.ts"
 import { migrate } from "./migrate.ts"
 import { profitNote } from "./ProfitNote.ts"
@@ -33,8 +35,8 @@ export interface Purchase {
   readonly cost: bigint
 }
 
-/** `Outdated`: the job has a newer purchase. `Exhausted`: too many have cost money, and given no proof. */
-export type Verdict = Declined | { readonly _tag: "Stored" | "Outdated" | "Exhausted" }
+/** `Outdated`: the job has a newer purchase. `JobLoses`, `ServiceLoses`: too many purchases are lost. */
+export type Verdict = Declined | { readonly _tag: "Stored" | "Outdated" | "JobLoses" | "ServiceLoses" }
 
 export interface PurchaseBook {
   /** Notes what a job's proof earns. Call it before the job is submitted. */
@@ -44,14 +46,17 @@ export interface PurchaseBook {
   readonly add: (purchase: Purchase, product: Product) => Effect.Effect<Verdict>
   /** Stores a purchase without asking, or replaces it. */
   readonly put: (purchase: Purchase) => Effect.Effect<void>
+  /** Notes what has become of a job's newest purchase. A proof also accounts for the one before, if that is open. */
+  readonly conclude: (purchase: Purchase, outcome: Outcome) => Effect.Effect<void>
   readonly prices: Effect.Effect<Prices>
 }
 
 /** Undefined unless the operator buys proofs. */
 export const Purchases = Context.Reference<PurchaseBook | undefined>("lignum/Purchases", { defaultValue: () => undefined })
 
-/** A job gets so many purchases that cost money in a day. With a range program, its proof needs two. */
-const mostPaid = 4
+/** So many lost purchases of one job pause that job. So many in a row, of any jobs, pause all. */
+const mostLost = { ofJob: 2, inRow: 3 }
+const pause = 3_600_000
 
 /** The number of prices to read of each kind of proof. */
 const pricesRead = 64
@@ -67,9 +72,10 @@ const migrations = Migrator.fromRecord({
     // `gwei` is the cost, rounded up, so that the database can add up a day's purchases.
     yield* sql`CREATE TABLE purchases (
       job TEXT NOT NULL, number INTEGER NOT NULL, body TEXT NOT NULL, cost TEXT NOT NULL, gwei float8 NOT NULL, at BIGINT NOT NULL,
-      PRIMARY KEY (job, number)
+      outcome TEXT, concluded BIGINT, PRIMARY KEY (job, number)
     )`
     yield* sql`CREATE INDEX purchases_by_time ON purchases (at, gwei)`
+    yield* sql`CREATE INDEX purchases_by_conclusion ON purchases (concluded) WHERE concluded IS NOT NULL`
     yield* sql`CREATE TABLE proof_worths (job TEXT PRIMARY KEY, worth TEXT NOT NULL, at BIGINT NOT NULL)`
     yield* sql`CREATE INDEX proof_worths_by_time ON proof_worths (at)`
     yield* sql`CREATE TABLE proof_prices (
@@ -84,6 +90,11 @@ interface PurchaseRow {
   /** The text as JSON, because Postgres stores no NUL. */
   readonly body: string
   readonly cost: string
+  readonly outcome: Outcome | null
+}
+
+interface OutcomeRow {
+  readonly outcome: Outcome
   readonly age: number
 }
 
@@ -105,9 +116,21 @@ export const openPurchases = Effect.fnUntraced(function*(
   const { countProofs } = yield* profitNote
   const write = <A>(work: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A> => Effect.orDie(commit(withoutNews(work)))
 
-  const purchasesOf = Effect.fnUntraced(function*(job: string) {
-    return yield* sql<PurchaseRow>`SELECT number, body, cost, CAST(${yield* now} - at AS float8) AS age
-      FROM purchases WHERE job = ${job} ORDER BY number DESC`
+  const purchasesOf = (job: string) => sql<PurchaseRow>`SELECT number, body, cost, outcome FROM purchases WHERE job = ${job} ORDER BY number DESC`
+
+  /** Gives an outcome to a job's open purchases between two numbers, unless they were free. */
+  const concludeOpen = Effect.fnUntraced(function*(job: string, first: number, last: number, outcome: Outcome) {
+    yield* sql`UPDATE purchases SET outcome = ${outcome}, concluded = ${yield* now}
+      WHERE job = ${job} AND number BETWEEN ${first} AND ${last} AND outcome IS NULL AND cost <> '0'`
+  })
+
+  const whyPaused = Effect.fnUntraced(function*(job: string) {
+    const latest = yield* sql<OutcomeRow>`SELECT outcome, CAST(${yield* now} - concluded AS float8) AS age
+      FROM purchases WHERE concluded IS NOT NULL ORDER BY concluded DESC LIMIT ${mostLost.inRow}`
+    const isStreak = latest.filter(({ outcome }) => outcome === "lost").length === mostLost.inRow
+    if (isStreak && latest[0]!.age < pause) return "ServiceLoses"
+    const lost = yield* sql`SELECT number FROM purchases WHERE job = ${job} AND outcome = 'lost' AND concluded > ${yield* now} - ${pause}`
+    return lost.length >= mostLost.ofJob ? "JobLoses" : undefined
   })
 
   const funds = Effect.gen(function*() {
@@ -134,8 +157,12 @@ export const openPurchases = Effect.fnUntraced(function*(
     // A commit whose answer is lost runs again.
     if (earlier[0]?.number === number && earlier[0].body === bodyOf(purchase)) return { _tag: "Stored" }
     if ((earlier[0]?.number ?? 0) >= number) return { _tag: "Outdated" }
-    if (earlier.filter((row) => row.age < day && row.cost !== "0").length >= mostPaid) return { _tag: "Exhausted" }
-    yield* sql`INSERT INTO proof_prices (kind, block, gas, cost, at) VALUES (${kind}, ${block}, ${String(gas)}, ${String(cost)}, ${yield* now})
+    // With a range program, a proof needs two purchases. It needs no earlier one.
+    yield* concludeOpen(job, 1, number - 2, "lost")
+    const paused = yield* whyPaused(job)
+    if (paused !== undefined) return { _tag: paused }
+    const price = cost + (earlier[0]?.outcome === null ? BigInt(earlier[0].cost) : 0n)
+    yield* sql`INSERT INTO proof_prices (kind, block, gas, cost, at) VALUES (${kind}, ${block}, ${String(gas)}, ${String(price)}, ${yield* now})
       ON CONFLICT (kind, block) DO UPDATE SET gas = excluded.gas, cost = excluded.cost, at = excluded.at`
     const [allowed] = yield* sql<{ worth: string }>`SELECT worth FROM proof_worths WHERE job = ${job}`
     const declined = whyNotBuy(yield* funds, cost, BigInt(allowed?.worth ?? 0))
@@ -167,6 +194,7 @@ export const openPurchases = Effect.fnUntraced(function*(
       }),
     add: (purchase, product) => write(add(purchase, product)),
     put: (purchase) => write(Effect.flatMap(Effect.andThen(inTurn, purchasesOf(purchase.job)), (rows) => store(purchase, rows))),
+    conclude: ({ job, number }, outcome) => write(concludeOpen(job, outcome === "lost" ? number : number - 1, number, outcome)),
     prices: Effect.orDie(read(Effect.gen(function*() {
       return { ...yield* funds, asked: (yield* Effect.forEach(["block", "merge", "submission"], pricesOf)).flat() }
     })))

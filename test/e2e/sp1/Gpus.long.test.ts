@@ -36,6 +36,8 @@ describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
       yield* rig.settled(32, "20 minutes")
       expect(stage.events("end").length).toBeGreaterThanOrEqual(50)
       expect([stage.events("start").length, stage.events("setup").length]).toEqual([4, 4])
+      const forL1 = stage.events("begin").filter(({ mode }) => mode === "GROTH16")
+      expect(new Set(forL1.map(({ device }) => device))).toEqual(new Set([cards[0]]))
       const [killed, frozen] = stage.events("start")
       expect(Object.keys(killed.variables).filter((name) => /^SP1_WORKER|CHUNK_THRESHOLD$/.test(name))).toEqual([])
 

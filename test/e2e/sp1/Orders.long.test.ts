@@ -115,6 +115,8 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
         const own = ["nonce", "vk_hash", "stdin_uri", "deadline", "cycle_limit", "gas_limit", "public_values_hash"]
         const [sdk, lignum] = stage.events("request").map(({ body }) => Object.entries(body).filter(([field]) => !own.includes(field)))
         expect(lignum).toEqual(sdk)
+        // A gateway with a list of users checks who uploads.
+        if (kind === "cluster") expect(stage.events("artifact").at(-1).signer).toBe(stage.events("request")[1].requester)
       }))
   }
 
@@ -134,9 +136,32 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
       expect(yield* counted).toBeGreaterThan(0n)
       yield* Fiber.interrupt(waiting)
       yield* until("it costs nothing", Effect.map(counted, (wei) => wei === 0n))
-      stage.clear("no-bids")
+
+      stage.set("hold-request_proof")
+      const unanswered = yield* Effect.forkChild(attempt(witnesses[0]))
+      yield* stage.seen("request", 2)
+      yield* Fiber.interrupt(unanswered)
+      expect(yield* counted).toBe(0n)
+      for (const fault of ["hold-request_proof", "no-bids"]) stage.clear(fault)
       yield* Effect.sleep("3 seconds")
       expect(stage.events("purchase")).toEqual([])
+    }))
+
+  it.live("a proof that is missing for a while is not bought again, and false proofs pause the buying", () =>
+    Effect.gen(function*() {
+      const stage = yield* openStage()
+      yield* startService(stage, "network")
+      const { attempt } = yield* openBuyer(stage)
+      stage.set("missing")
+      expect(yield* Effect.flip(attempt(witnesses[0]))).toMatchObject({ byService: true, reason: expect.stringMatching(/does not deliver it/) })
+      stage.clear("missing")
+      yield* attempt(witnesses[0])
+      for (const witness of witnesses.slice(1, 4)) {
+        stage.set("false-proof")
+        expect((yield* Effect.flip(attempt(witness))).reason).toMatch(/its proof is false/)
+      }
+      expect(yield* Effect.flip(attempt(witnesses[4]))).toMatchObject({ byService: true, reason: expect.stringMatching(/nothing for an hour/) })
+      expect(stage.events("purchase").length).toBe(4)
     }))
 
   for (const kind of ["network", "cluster"]) {

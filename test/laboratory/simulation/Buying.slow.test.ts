@@ -1,6 +1,6 @@
 /** A whole node that buys its proofs (OC-8). */
 import { expect } from "@effect/vitest"
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 import { sumOf } from "../../../src/domain/Amount.ts"
 import { buyBeside, gwei, inMarket, startBuyer, usualPrices } from "./buyer.ts"
 import { alarmsOf, idleOf, settledTo, tip } from "./sharingNodes.ts"
@@ -30,6 +30,19 @@ virtual("OC-8: an outage raises one alarm, a restart buys nothing twice, and the
     expect(node.service.sold.filter(({ kind }) => kind === "block").map(({ block }) => block).sort()).toEqual([1, 2, 3, 4, 5, 6, 7, 8])
     expect([(yield* auditOf(node)).profit.proofs, yield* alarmsOf(node)]).toEqual([spentBy(node), []])
   }).pipe(alone))
+
+virtual("OC-8: after a restart, the settler finishes the proof for L1 that it has ordered, although more blocks are proven", () =>
+  Effect.gen(function*() {
+    const node = yield* startBuyer([5, 4], { settling, proofs: { submissionTime: Duration.minutes(4) } })
+    const ordered = () => node.service.sold.filter(({ kind }) => kind === "submission").length
+    yield* until("the proof for L1 is ordered", Effect.sync(() => ordered() === 1))
+    yield* pass("3 minutes")
+    yield* Effect.andThen(node.stop, node.start)
+    yield* settledTo(8)
+    expect(yield* tip).toBe(8)
+    yield* settledTo(16)
+    expect(ordered()).toBe(2)
+  }).pipe(inMarket({ blocks: 16, provers: 1 })))
 
 virtual("OC-8: a spent budget stops the node with an alarm", () =>
   Effect.gen(function*() {

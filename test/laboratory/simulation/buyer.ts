@@ -26,8 +26,8 @@ const machine = ([seconds, capacity], seed) => ({
 })
 
 /** A node with the product's defaults, which needs so many seconds for a block, and has so many workers. */
-const nodeOf = (i, speed, { seed = "", ...more } = {}) =>
-  makeOperator({ name: `prover-${i}`, account: accounts[i], proofs: machine(speed, `${seed}${i}`), ...more })
+const nodeOf = (i, speed, { proofs, seed = "", ...more } = {}) =>
+  makeOperator({ name: `prover-${i}`, account: accounts[i], proofs: { ...machine(speed, `${seed}${i}`), ...proofs }, ...more })
 
 export const startRival = (i, speed, more) => Effect.tap(Effect.flatMap(nodeOf(i, speed, more), connected(i)), ({ start }) => start)
 

@@ -44,13 +44,28 @@ for (const { hosts, name, tags } of databases()) {
         expect([yield* other.latest("job"), (yield* other.prices).left]).toEqual([order("job"), 17n * gwei])
       }))
 
-    it.live("a job whose purchases give no proof cannot use up the budget", () =>
+    it.live("lost purchases pause their job, then all jobs, and each pause ends after an hour", () =>
+      Effect.gen(function*() {
+        const { books: [book], onFirst } = yield* open(100n * gwei)
+        const earlier = (time) => onFirst(Database.use(({ sql }) => sql`UPDATE purchases SET concluded = concluded - ${time}`))
+        const buy = Effect.fnUntraced(function*(job, number, outcome) {
+          const { _tag } = yield* book.add(order(job, number), product)
+          yield* Effect.andThen(earlier(1), book.conclude(order(job, number), outcome))
+          return _tag
+        })
+        expect([yield* buy("a", 1, "lost"), yield* buy("a", 2, "lost"), yield* buy("a", 3, "lost")]).toEqual(["Stored", "Stored", "JobLoses"])
+        expect(yield* buy("b", 1, "delivered")).toBe("Stored")
+        expect(yield* Effect.forEach([..."cdef"], (job) => buy(job, 1, "lost"))).toEqual(["Stored", "Stored", "Stored", "ServiceLoses"])
+        yield* earlier(3_600_000)
+        expect([yield* buy("a", 3, "lost"), yield* buy("f", 1, "lost")]).toEqual(["Stored", "ServiceLoses"])
+      }))
+
+    it.live("a proof may need two purchases, which add up to its price, but orders that vanish count as lost", () =>
       Effect.gen(function*() {
         const { books: [book] } = yield* open(100n * gwei)
-        for (const number of [1, 2, 3, 4]) yield* book.add(order("job", number), product)
-        expect(yield* book.add(order("job", 5), product)).toEqual({ _tag: "Exhausted" })
-        yield* book.put({ ...order("job", 4), cost: 0n })
-        expect(yield* book.add(order("job", 5), product)).toEqual({ _tag: "Stored" })
+        const verdicts = yield* Effect.forEach([1, 2, 3, 4], (number) => book.add(order("job", number), product))
+        expect(verdicts.map(({ _tag }) => _tag)).toEqual(["Stored", "Stored", "Stored", "JobLoses"])
+        expect((yield* book.prices).asked).toMatchObject([{ cost: 6n * gwei }])
       }))
   })
 }

@@ -29,7 +29,7 @@ pub enum Role {
 pub struct Memory {
     prove: u64,
     merge: u64,
-    encode: u64,
+    pub encode: u64,
 }
 
 impl Memory {

@@ -1,5 +1,6 @@
 //! SP1 runs a program in a further process. These functions treat a process and its children as one.
 
+use std::collections::HashSet;
 use std::path::PathBuf;
 
 fn text(path: PathBuf) -> String {
@@ -20,21 +21,34 @@ pub fn cpu_ticks(pid: i32) -> u64 {
     own + children(pid).into_iter().map(cpu_ticks).sum::<u64>()
 }
 
-/// Kills them, and deletes the files in memory that they share, which would outlive them.
+/// SP1's runs, which keep files in memory that would outlive their processes.
+#[derive(Default)]
+pub struct Runs(HashSet<String>);
+
+impl Runs {
+    /// The names of one run's files and semaphores all contain the same 28 characters.
+    pub fn note(&mut self, pid: i32) {
+        let maps = text(format!("/proc/{pid}/maps").into());
+        let places = maps.match_indices("/dev/shm/sp1_");
+        self.0.extend(places.filter_map(|(at, _)| Some(maps.get(at + 9..at + 37)?.to_owned())));
+    }
+
+    pub fn delete(&self) {
+        for file in std::fs::read_dir("/dev/shm").into_iter().flatten().flatten() {
+            if self.0.iter().any(|run| file.file_name().to_string_lossy().contains(run)) {
+                std::fs::remove_file(file.path()).ok();
+            }
+        }
+    }
+}
+
+/// Kills them, and deletes the files of their runs.
 pub fn abandon(pid: i32) {
     // SAFETY: `kill` takes no pointers. Nobody has waited for these processes, so the ids are theirs.
     unsafe { libc::kill(pid, libc::SIGSTOP) };
-    let maps = text(format!("/proc/{pid}/maps").into());
+    let mut runs = Runs::default();
+    runs.note(pid);
     children(pid).into_iter().for_each(abandon);
     unsafe { libc::kill(pid, libc::SIGKILL) };
-    // The names of one run's files and semaphores all contain the same 28 characters.
-    let runs: Vec<&str> = maps
-        .match_indices("/dev/shm/sp1_")
-        .filter_map(|(at, _)| maps.get(at + 9..at + 37))
-        .collect();
-    for file in std::fs::read_dir("/dev/shm").into_iter().flatten().flatten() {
-        if runs.iter().any(|run| file.file_name().to_string_lossy().contains(run)) {
-            std::fs::remove_file(file.path()).ok();
-        }
-    }
+    runs.delete();
 }

@@ -73,6 +73,10 @@ pub fn of(keys: &KeyFolder, start: &Start) -> Result<Box<dyn Prover>> {
     let chosen: Vec<_> = choices.into_iter().filter(|name| variable(name).is_some()).collect();
     ensure!(chosen.len() < 2, "{} are both set. Keep one of them", chosen[..2].join(" and "));
     let is_local = !chosen.iter().any(|name| name.ends_with("URL"));
+    let stray = ["SP1_KEY_FILE", "SP1_MAX_PRICE", "SP1_CLUSTER_PRICE"];
+    if let Some(name) = stray.into_iter().find(|name| is_local && variable(name).is_some()) {
+        eprintln!("{name} is ignored, because neither {} nor {} is set", choices[1], choices[2]);
+    }
     // A host without the circuit can still prove blocks and merges.
     if let Some(Err(reason)) = keys.circuit.filter(|_| is_local).as_ref().map(circuit::find) {
         eprintln!("this host cannot make a proof for L1: {reason:#}");

@@ -21,7 +21,7 @@ import { BlockNumber } from "../../../domain/Amount.ts"
 import { hasFund } from "../../../domain/contracts/MarketRules.ts"
 import { exactEther } from "../../../domain/Ether.ts"
 import { explainHold, type OutboxBusy } from "../../../domain/outbox/Activity.ts"
-import { leastAssembly, whyNotBuy } from "../../../domain/planning/Buying.ts"
+import { lastOrdered, leastAssembly, whyNotBuy } from "../../../domain/planning/Buying.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import type { Activity } from "../../../domain/settling/Activity.ts"
 import { afterRace } from "../../../domain/settling/LostRaces.ts"
@@ -36,7 +36,7 @@ import {
   type Submit,
   untilDeadline
 } from "../../../domain/settling/Settling.ts"
-import type { UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
+import { cutPlan, type UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
 import { startOf, type UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
@@ -94,6 +94,7 @@ export class SettlerLoop {
   #outbox: OutboxState | undefined
   #activity: Activity = { _tag: "Starting" }
   #updateEndedAt = -Infinity
+  #hasBegun = false
 
   constructor(policy: SettlingPolicy, facts: FactReader, memory: SettlingMemory, show: Show) {
     this.#policy = policy
@@ -196,14 +197,17 @@ export class SettlerLoop {
     this.#state = waiting
   })
 
-  readonly #begin = Effect.fnUntraced(function*(this: SettlerLoop, step: Submit, decision: SettlingDecision) {
+  readonly #begin = Effect.fnUntraced(function*(this: SettlerLoop, whole: Submit, decision: SettlingDecision) {
+    const ordered = yield* this.#orderedEarlier(whole.plan)
+    const step = { ...whole, plan: ordered ?? whole.plan }
     const { plan, price } = yield* this.#estimates.choose(step)
     if (price !== undefined && !(yield* this.#mayGo(price, decision))) return
     const { worth, why } = yield* this.#affordable(step, plan, decision)
-    if (why !== undefined) {
+    if (why !== undefined && ordered === undefined) {
       this.#activity = { _tag: "NotBought", first: firstOf(plan), last: plan.end.number, why }
       return
     }
+    this.#hasBegun = true
     yield* this.#trace.begins(plan)
     const since = yield* uptime
     const finish = (draft: Outcome, until: number): void => {
@@ -219,6 +223,15 @@ export class SettlerLoop {
     )
     this.#state = { _tag: "Assembling", step, since, fiber }
     this.#activity = assembling(plan)
+  })
+
+  /** The part of a plan whose proof for L1 was ordered before a restart. A larger update would need another purchase. */
+  readonly #orderedEarlier = Effect.fnUntraced(function*(this: SettlerLoop, plan: UpdatePlan) {
+    const purchases = yield* Purchases
+    const end = purchases === undefined || this.#hasBegun ? undefined : lastOrdered(yield* purchases.prices)
+    if (end === undefined) return undefined
+    const part = cutPlan(plan, end + 1 - firstOf(plan), this.#policy.maxHeaders)
+    return part.end.number === end ? part : undefined
   })
 
   /** What a node that buys its proofs may pay for those of an update, and why it cannot afford them (OC-8). */

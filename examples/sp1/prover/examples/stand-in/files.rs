@@ -43,6 +43,9 @@ fn answer(mut stream: TcpStream) -> Result<()> {
     let mut body = vec![0; length.unwrap_or(0)];
     reader.read_exact(&mut body)?;
     let call = if words[0] == "PUT" { "upload" } else { "download" };
+    if call == "download" && crate::at("missing").exists() {
+        return Ok(stream.write_all(b"HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n")?);
+    }
     let bytes = fault(call, || {
         if call == "download" {
             return Ok(get(&url));

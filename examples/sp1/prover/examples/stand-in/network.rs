@@ -178,9 +178,12 @@ impl Network {
 impl ArtifactStore for Network {
     async fn create_artifact(
         &self,
-        _: Request<CreateArtifactRequest>,
+        asked: Request<CreateArtifactRequest>,
     ) -> Result<Response<CreateArtifactResponse>, Status> {
         answer("create_artifact", || {
+            let signer = Signature::from_raw(&asked.get_ref().signature)
+                .and_then(|it| it.recover_address_from_msg("create_artifact"));
+            note(json!({ "event": "artifact", "signer": signer.ok().map(hex::encode) }));
             let url = files::add(vec![]);
             Ok(CreateArtifactResponse { artifact_uri: url.clone(), artifact_presigned_url: url })
         })

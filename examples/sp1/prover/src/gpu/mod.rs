@@ -30,6 +30,9 @@ use std::time::{Duration, Instant};
 /// The MiB of the host's memory that SP1's manual asks for each card.
 const USUAL_MEMORY: u64 = 16_000;
 
+/// The MiB that Groth16 needs besides, on the CPU.
+const GROTH16_MEMORY: u64 = 17_500;
+
 /// A proof for the next free card. It is abandoned when its request drops it.
 struct Ticket {
     program: Hash,
@@ -42,6 +45,7 @@ struct Ticket {
 
 struct Shared {
     launch: Launch,
+    devices: Vec<u32>,
     queue: Mutex<VecDeque<Weak<Ticket>>>,
     /// Why a card's server did not start, while the card waits for its next try.
     faults: Mutex<BTreeMap<u32, String>>,
@@ -60,10 +64,12 @@ impl Cards {
     pub fn start(keys: &KeyFolder) -> Result<Self> {
         let devices = devices(&variable("SP1_GPU").unwrap_or_default())?;
         let memory = variable("SP1_GPU_MEMORY").map_or(Ok(USUAL_MEMORY), |text| text.parse());
-        let memory = memory.context("SP1_GPU_MEMORY must be a number of MiB, like 16000")?;
+        let memory = memory.ok().filter(|it| *it >= 1_000);
+        let memory = memory.context("SP1_GPU_MEMORY must be at least 1000 MiB, like 16000")?;
         let locks = devices.iter().copied().map(lock).collect::<Result<_>>()?;
         let shared = Arc::new(Shared {
             launch: Launch::new(keys)?,
+            devices: devices.clone(),
             queue: Mutex::default(),
             faults: Mutex::default(),
             is_closing: AtomicBool::new(false),
@@ -88,8 +94,11 @@ impl Cards {
 
 impl Engine for Cards {
     fn offer(&self) -> Offer {
-        let memory = Some(Memory::each(self.memory));
-        Offer { workers: Some(self.threads.len()), memory, ..Offer::default() }
+        let mut memory = Memory::each(self.memory);
+        if self.needs_circuit {
+            memory.encode += GROTH16_MEMORY;
+        }
+        Offer { workers: Some(self.threads.len()), memory: Some(memory), ..Offer::default() }
     }
 
     fn prove(&self, wanted: &Wanted, task: &Task) -> Result<Vec<u8>> {
@@ -189,8 +198,7 @@ impl Card {
                 *failures += 1;
                 return reason;
             }
-            let next = self.shared.queue.lock().unwrap().pop_front();
-            let Some(ticket) = next.and_then(|it| it.upgrade()) else {
+            let Some(ticket) = self.take() else {
                 std::thread::sleep(TICK);
                 continue;
             };
@@ -216,6 +224,18 @@ impl Card {
             }
             *failures = 0;
         }
+    }
+
+    /// A server keeps the large Groth16 keys in memory. So only the first sound card proves for L1.
+    fn take(&self) -> Option<Arc<Ticket>> {
+        let Shared { devices, faults, queue, .. } = &*self.shared;
+        let is_sound = |device: &&u32| !faults.lock().unwrap().contains_key(device);
+        let is_first = devices.iter().find(is_sound) == Some(&self.device);
+        let mut queue = queue.lock().unwrap();
+        queue.retain(|it| it.strong_count() > 0);
+        let fits = |it: &Weak<Ticket>| it.upgrade().is_some_and(|it| is_first || !it.for_l1);
+        let place = queue.iter().position(fits)?;
+        queue.remove(place)?.upgrade()
     }
 
     fn describe(&self, reason: &anyhow::Error) -> String {

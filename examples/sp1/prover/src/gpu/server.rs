@@ -2,7 +2,7 @@
 //! keys for as long as that connection lasts.
 
 use crate::key_folder::KeyFolder;
-use crate::processes::{abandon, cpu_ticks};
+use crate::processes::{Runs, abandon, cpu_ticks};
 use crate::provers::variable;
 use crate::task::TICK;
 use crate::{circuit, write};
@@ -66,9 +66,14 @@ impl Launch {
         let range = keys.range.iter().map(|range| range.elf.clone());
         let elves = range.chain([keys.elf.clone()]).collect();
         let launch = Self { program, elves, circuits: tempfile::tempdir()? };
-        std::fs::create_dir(launch.circuit())?;
-        write(&launch.circuit().join(".complete"), "")?;
+        launch.make_circuit_folder()?;
         Ok(launch)
+    }
+
+    /// A cleaner of temporary files may have deleted the folder.
+    fn make_circuit_folder(&self) -> Result<()> {
+        std::fs::create_dir_all(self.circuit())?;
+        write(&self.circuit().join(".complete"), "")
     }
 
     fn circuit(&self) -> PathBuf {
@@ -77,6 +82,7 @@ impl Launch {
 
     /// Gives the servers the operator's circuit, which may have been installed after their start.
     pub fn link_circuit(&self) -> Result<()> {
+        self.make_circuit_folder()?;
         for file in std::fs::read_dir(std::path::absolute(circuit::find(&circuit::official())?)?)? {
             let file = file?;
             match std::os::unix::fs::symlink(file.path(), self.circuit().join(file.file_name())) {
@@ -93,6 +99,9 @@ struct Process {
     child: Child,
     /// Its CPU time, and when that last grew.
     activity: (u64, Instant),
+    /// Its present run's files in memory. A server that crashes leaves them behind.
+    runs: Runs,
+    socket: PathBuf,
 }
 
 impl Process {
@@ -105,6 +114,10 @@ impl Process {
             .env_remove("SP1_CIRCUIT_MODE")
             .stdin(Stdio::null())
             .stdout(std::io::stderr());
+        // The first makes a card's number that of `nvidia-smi`. The second bounds Groth16's garbage.
+        for (name, value) in [("CUDA_DEVICE_ORDER", "PCI_BUS_ID"), ("GOMEMLIMIT", "15GiB")] {
+            command.env(name, variable(name).unwrap_or(value.into()));
+        }
         // SAFETY: `prctl` may be called between fork and exec. It ends the server with this thread.
         unsafe {
             command.pre_exec(|| {
@@ -113,7 +126,8 @@ impl Process {
             })
         };
         let child = command.spawn().context("its server cannot be started")?;
-        Ok(Self { child, activity: (0, Instant::now()) })
+        let socket = sp1_cuda::client::socket_path(device);
+        Ok(Self { child, activity: (0, Instant::now()), runs: Runs::default(), socket })
     }
 
     fn expect_alive(&mut self) -> Result<()> {
@@ -125,6 +139,7 @@ impl Process {
 
     fn expect_working(&mut self) -> Result<()> {
         self.expect_alive()?;
+        self.runs.note(self.child.id() as i32);
         let ticks = cpu_ticks(self.child.id() as i32);
         if ticks != self.activity.0 {
             self.activity = (ticks, Instant::now());
@@ -140,6 +155,9 @@ impl Drop for Process {
             abandon(self.child.id() as i32);
             self.child.wait().ok();
         }
+        self.runs.delete();
+        // Another user's server could not replace the socket.
+        std::fs::remove_file(&self.socket).ok();
     }
 }
 
@@ -154,7 +172,7 @@ impl Server {
     /// Returns when the server has the keys of all programs.
     pub fn start(launch: &Launch, device: u32, watch: Watch) -> Result<Self> {
         let (mut process, began) = (Process::spawn(launch, device)?, Instant::now());
-        let socket = sp1_cuda::client::socket_path(device);
+        let socket = process.socket.clone();
         let stream = loop {
             // Any user can make a socket of this name.
             // SAFETY: `geteuid` has no arguments, and cannot fail.
@@ -210,6 +228,7 @@ impl Server {
     /// Each message is its length in four bytes, and then its bincode.
     fn ask(&mut self, request: &Request, watch: Watch) -> Result<Response> {
         self.process.activity.1 = Instant::now();
+        self.process.runs = Runs::default();
         let body = bincode::serialize(request)?;
         let length = u32::try_from(body.len()).context("the input has more than 4 GiB")?;
         let frame = [&length.to_le_bytes()[..], &body].concat();

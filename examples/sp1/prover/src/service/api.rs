@@ -1,16 +1,16 @@
 //! The calls to a proving service, each made once and within a time limit.
 //!
 //! The SDK's `request_proof` signs again with a new nonce when an answer is lost, and so can buy a
-//! second proof. Its other calls retry for minutes, and hide the cause meanwhile. So only the
-//! registration of a program goes through its `NetworkClient`, and the rest through its generated
-//! clients. Those of the network also serve for a cluster, whose messages have a part of their fields.
+//! second proof. Its other calls retry for minutes, and hide the cause meanwhile. So this module
+//! uses the SDK's generated clients. Those of the network also serve for a cluster, whose messages
+//! have a part of their fields.
 
 use super::settings::Settings;
 use crate::task::{Stop, TICK, Task, unavailable};
 use alloy_primitives::U256;
 use anyhow::{Context, Result, ensure};
 use prost::Message;
-use sp1_core_machine::io::SP1Stdin;
+use serde::Serialize;
 use sp1_sdk::network::proto::artifact::artifact_store_client::ArtifactStoreClient;
 use sp1_sdk::network::proto::artifact::{ArtifactType, CreateArtifactRequest};
 use sp1_sdk::network::proto::auction_network::prover_network_client::ProverNetworkClient;
@@ -38,8 +38,8 @@ pub struct Api {
     runtime: Runtime,
     channel: Channel,
     http: reqwest::Client,
-    sdk: NetworkClient,
     signer: NetworkSigner,
+    is_public: bool,
 }
 
 /// Whether the service has said no. After other failures, it may have done what it was asked.
@@ -63,21 +63,23 @@ fn transfer_failure(what: &str, error: reqwest::Error) -> anyhow::Error {
 }
 
 impl Api {
-    pub fn new(Settings { url, signer, has_auctions, .. }: &Settings) -> Result<Self> {
+    pub fn new(settings: &Settings) -> Result<Self> {
+        let Settings { url, signer, .. } = settings;
         let runtime = engine::runtime()?;
-        let mode = if *has_auctions { NetworkMode::Mainnet } else { NetworkMode::Reserved };
-        // This also chooses the cryptography for all connections with TLS.
-        let sdk = NetworkClient::new(signer.clone(), url.as_str(), mode);
+        // This chooses the cryptography for all connections with TLS.
+        NetworkClient::new(signer.clone(), url.as_str(), NetworkMode::Mainnet);
         let mut endpoint = Endpoint::from_shared(url.to_string())?
             .connect_timeout(Duration::from_secs(15))
             .http2_keep_alive_interval(Duration::from_secs(15))
             .keep_alive_while_idle(true);
         if url.scheme() == "https" {
-            endpoint = endpoint.tls_config(ClientTlsConfig::new().with_enabled_roots())?;
+            endpoint = endpoint.tls_config(ClientTlsConfig::new().with_enabled_roots()).context(
+                "this machine has no certificates for TLS. Install the package ca-certificates",
+            )?;
         }
         let channel = runtime.block_on(async { endpoint.connect_lazy() });
         let http = reqwest::Client::builder().pool_max_idle_per_host(0).build()?;
-        Ok(Self { runtime, channel, http, sdk, signer: signer.clone() })
+        Ok(Self { runtime, channel, http, signer: signer.clone(), is_public: settings.is_public() })
     }
 
     fn rpc(&self) -> ProverNetworkClient<Channel> {
@@ -123,7 +125,7 @@ impl Api {
         Ok(self.runtime.block_on(self.signer.sign_message(message))?.as_bytes().to_vec())
     }
 
-    /// Returns the service's name for the program.
+    /// Returns the service's name for the program. The first call uses a nonce.
     pub fn register(&self, task: &Task, verifying_key: &[u8], elf: &[u8]) -> Result<Vec<u8>> {
         let key = bincode::deserialize(verifying_key)?;
         let vk_hash = NetworkClient::get_vk_hash(&key)?.to_vec();
@@ -131,34 +133,48 @@ impl Api {
         match self.try_call(task, self.rpc().get_program(asked))? {
             Ok(_) => {}
             Err(status) if status.code() == Code::NotFound => {
-                let registered =
-                    self.wait(task, TRANSFER_WITHIN, self.sdk.register_program(&key, elf))?;
-                let failed = |error| format!("the service does not take the program: {error:#}");
-                registered.map_err(|error| unavailable(failed(error)))?;
+                let body = pb::CreateProgramRequestBody {
+                    program_uri: self.upload(task, ArtifactType::Program, &elf)?,
+                    nonce: self.nonce(task, self.signer.address().as_slice())?,
+                    vk_hash: vk_hash.clone(),
+                    vk: verifying_key.to_vec(),
+                };
+                let asked = pb::CreateProgramRequest {
+                    format: pb::MessageFormat::Binary.into(),
+                    signature: self.sign(&body.encode_to_vec())?,
+                    body: Some(body),
+                };
+                self.call(task, "take the program", self.rpc().create_program(asked))?;
             }
             Err(status) => return Err(failure("look up the program", status)),
         }
         Ok(vk_hash)
     }
 
-    /// Returns the service's name for the input.
-    pub fn upload(&self, task: &Task, stdin: &SP1Stdin) -> Result<String> {
+    /// Returns the service's name for the file.
+    pub fn upload(&self, task: &Task, kind: ArtifactType, item: &impl Serialize) -> Result<String> {
         let mut signature = self.sign(b"create_artifact")?;
-        // The SDK adds this to a recovery id that has it already.
-        signature[64] += 27;
-        let asked = CreateArtifactRequest { signature, artifact_type: ArtifactType::Stdin.into() };
+        // The SDK adds 27 to a recovery id that has it already. Succinct's servers accept that, but
+        // a cluster's gateway would recover another account.
+        if self.is_public {
+            signature[64] += 27;
+        }
+        let asked = CreateArtifactRequest { signature, artifact_type: kind.into() };
         let mut store = ArtifactStoreClient::new(self.channel.clone());
-        let artifact = self.call(task, "take the input", store.create_artifact(asked))?;
-        let bytes = zstd::encode_all(&bincode::serialize(stdin)?[..], 3)?;
+        let artifact = self.call(task, "take a file", store.create_artifact(asked))?;
+        let bytes = zstd::encode_all(&bincode::serialize(item)?[..], 3)?;
         let put = self.http.put(artifact.artifact_presigned_url).body(bytes);
         let sent =
             self.wait(task, TRANSFER_WITHIN, async { put.send().await?.error_for_status() })?;
-        sent.map_err(|error| transfer_failure("take the input", error))?;
+        sent.map_err(|error| transfer_failure("take a file", error))?;
         Ok(artifact.artifact_uri)
     }
 
-    /// Returns nothing if the service has deleted the file.
+    /// Returns nothing if the service lacks the file. S3 says that with the status 403.
     pub fn download(&self, task: &Task, url: &str) -> Result<Option<Vec<u8>>> {
+        if url.is_empty() {
+            return Ok(None);
+        }
         let get = async {
             let mut response = self.http.get(url).send().await?.error_for_status()?;
             let mut bytes = Vec::new();
@@ -169,7 +185,9 @@ impl Api {
             Ok::<_, reqwest::Error>(bytes)
         };
         match self.wait(task, TRANSFER_WITHIN, get)? {
-            Err(error) if error.status() == Some(reqwest::StatusCode::NOT_FOUND) => Ok(None),
+            Err(error) if matches!(error.status().map(u16::from), Some(403 | 404 | 410)) => {
+                Ok(None)
+            }
             got => got.map(Some).map_err(|error| transfer_failure("deliver the proof", error)),
         }
     }

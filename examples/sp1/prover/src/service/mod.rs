@@ -26,6 +26,7 @@ use journal::{Journal, Order};
 use pb::{ExecutionStatus, FulfillmentStatus};
 use prost::Message;
 use settings::{Settings, coins, price_text};
+use sp1_sdk::network::proto::artifact::ArtifactType;
 use sp1_sdk::network::proto::auction_types as pb;
 use statement::sha256;
 use std::sync::{Mutex, MutexGuard};
@@ -40,6 +41,12 @@ const POLL_PAUSE: Duration = Duration::from_secs(2);
 
 /// The seconds by which the service's clock may differ.
 const CLOCK_ERROR: u64 = 60;
+
+/// So many seconds after its deadline, a proof that cannot be downloaded counts as deleted.
+const MISSING_FOR: u64 = 600;
+
+/// An order with fewer seconds may cost money, and give no proof in time.
+const LEAST_TIME: u64 = 60;
 
 pub struct Service {
     settings: Settings,
@@ -84,12 +91,11 @@ impl Engine for Service {
             return Err(unavailable("SP1_KEY_FILE has the node's L1 key. Use a key of its own"));
         }
         let mut purchase = Purchase { service: self, wanted, task, journal: Journal::of(task)? };
-        let order = match purchase.resume()? {
-            Some(order) => order,
-            None => purchase.place()?,
-        };
-        let outcome = purchase.collect(order.clone());
-        if outcome.is_err() && task.is_unneeded() && order.is_auction {
+        let outcome = purchase.complete();
+        let open = purchase.journal.open_order(purchase.subject());
+        if let Some(order) =
+            open.filter(|it| it.is_auction && outcome.is_err() && task.is_unneeded())
+        {
             // The task is cancelled, and would end these calls at once.
             if let Ok(true) = purchase.withdraw(&order, &Task::unattended()) {
                 task.set_cost(0);
@@ -114,6 +120,14 @@ impl Purchase<'_> {
         Hex(sha256(&[executed.verifying_key, &kind, &executed.execution.public_values].concat()))
     }
 
+    fn complete(&mut self) -> Result<Vec<u8>> {
+        let order = match self.resume()? {
+            Some(order) => order,
+            None => self.place()?,
+        };
+        self.collect(order)
+    }
+
     /// Returns an earlier attempt's order once the service has it, or nothing if it never will.
     fn resume(&mut self) -> Result<Option<Order>> {
         let (Service { api, settings, .. }, task) = (self.service, self.task);
@@ -121,6 +135,11 @@ impl Purchase<'_> {
         if order.is_auction != settings.has_auctions {
             // The operator has changed to another service, and the order's cost stays counted.
             return self.journal.void(&order, order.cost).map(|()| None);
+        }
+        if order.is_auction
+            && api.details(task, &order.auction_id()?).is_ok_and(|it| it.is_canceled)
+        {
+            return self.journal.void(&order, 0).map(|()| None);
         }
         if !order.id.is_empty() {
             return Ok(Some(order));
@@ -164,13 +183,17 @@ impl Purchase<'_> {
                  {needs}. Deposit more"
             )));
         }
-        body.vk_hash = api.register(task, executed.verifying_key, &executed.run.elf)?;
-        body.stdin_uri = api.upload(task, stdin)?;
+        body.stdin_uri = api.upload(task, ArtifactType::Stdin, stdin)?;
 
         let _nonce = self.service.lock_nonce(task)?;
+        body.vk_hash = api.register(task, executed.verifying_key, &executed.run.elf)?;
         let requester = Hex(settings.signer.address().into_array());
         body.nonce = api.nonce(task, &requester.0)?;
         body.deadline = self.deadline(body.gas_limit);
+        ensure!(
+            now() + LEAST_TIME <= body.deadline,
+            "less than a minute is left for the service. Raise `timeouts` in keys/manifest.json"
+        );
         let request = pb::RequestProofRequest {
             format: pb::MessageFormat::Binary.into(),
             signature: api.sign(&body.encode_to_vec())?,
@@ -324,13 +347,14 @@ impl Purchase<'_> {
     /// Returns whether the network has cancelled an order. A bid may have come first.
     fn withdraw(&self, order: &Order, task: &Task) -> Result<bool> {
         let api = &self.service.api;
-        let before = api.details(task, &order.id)?;
+        // The answer to the order may not have arrived.
+        let id = if order.id.is_empty() { order.auction_id()? } else { order.id.clone() };
+        let before = api.details(task, &id)?;
         if before.is_canceled || before.fulfillment_status() != FulfillmentStatus::Requested {
             return Ok(before.is_canceled);
         }
-        let cancelled =
-            self.service.lock_nonce(task).and_then(|_nonce| api.cancel(task, &order.id));
-        let after = api.details(task, &order.id)?;
+        let cancelled = self.service.lock_nonce(task).and_then(|_nonce| api.cancel(task, &id));
+        let after = api.details(task, &id)?;
         let is_unchanged =
             !after.is_canceled && after.fulfillment_status == before.fulfillment_status;
         if is_unchanged { cancelled.map(|()| false) } else { Ok(after.is_canceled) }
@@ -349,7 +373,16 @@ impl Purchase<'_> {
                 self.journal.update(&order)?;
             }
         }
-        let Some(bytes) = api.download(task, url)? else {
+        let mut file = api.download(task, url)?;
+        if file.is_none() {
+            task.sleep(SHOWN_WITHIN)?;
+            file = api.download(task, url)?;
+        }
+        let Some(bytes) = file else {
+            // A store can lack a file for a while, and a new order would pay twice.
+            if now() < order.body()?.deadline + MISSING_FOR {
+                return Err(unavailable("the service has made the proof, and does not deliver it"));
+            }
             return self.give_up(&order, order.cost, "it has deleted the proof");
         };
         let made = std::panic::catch_unwind(|| bincode::deserialize(&bytes).ok()).ok().flatten();

@@ -93,7 +93,10 @@ fn signer() -> Result<NetworkSigner> {
     let unreadable = || format!("SP1_KEY_FILE names no file that can be read. {remedy}");
     let mode = std::fs::metadata(&file).with_context(unreadable)?.permissions().mode();
     // systemd gives its credentials the mode 440.
-    ensure!(mode & 0o007 == 0, "other users can read SP1_KEY_FILE. Run `chmod 600` on that file");
+    ensure!(
+        mode & 0o027 == 0,
+        "other users can read or change SP1_KEY_FILE. Run `chmod 600` on that file"
+    );
     let bytes = std::fs::read(&file).with_context(unreadable)?;
     let text = String::from_utf8_lossy(&bytes);
     let signer = NetworkSigner::local(text.trim_start_matches('\u{feff}').trim()).ok();
