@@ -68,7 +68,6 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
 
   it.live(
     "a second host finishes the order of a killed one, a false proof is not stored, and the budget holds",
-    { tags: ["postgres"] },
     () =>
       Effect.gen(function*() {
         const stage = yield* openStage()
@@ -105,6 +104,7 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
         yield* Effect.andThen(rig.until("the budget is spent", isSpent, "10 minutes"), Effect.sleep("30 seconds"))
         expect(chargedBy(stage.events("purchase"))).toBeLessThanOrEqual(budget)
         expectOnceEach(stage.events("purchase"))
-      })
+      }),
+    { tags: ["postgres"] }
   )
 })
