@@ -115,7 +115,7 @@ export const setupConditions = {
     meaning: "The hosts' Postgres refuses the user, lacks the database or a trusted certificate, or is behind a pooler that shares sessions.",
     facts: { url: Schema.String, reason: Schema.String },
     message: ({ reason, url }) => `cannot use the database ${url}: ${reason}`,
-    cure: () => "Check the URL in `cluster.database` or `--database-file`, and see docs/prover/postgres.md."
+    cure: () => "Check the URL in `cluster.database` or `--database-file`, and see docs/prover/hosts.md."
   }),
   NotRegistered: kind({
     severity: "warning",

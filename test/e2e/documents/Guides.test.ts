@@ -13,7 +13,6 @@ const followed = {
   "docs/prover/hosts.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/prover/join.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/maintenance.md": "test/e2e/examples/Guides.heavy.test.ts",
-  "docs/prover/postgres.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
   "docs/rollup/simulate.md": "test/e2e/examples/Guides.heavy.test.ts",

@@ -96,19 +96,20 @@ live("the check of docs/rollup/proof-systems.md proves a ledger's blocks with a 
   assert.include((yield* run(text.replace("http://127.0.0.1:4600", rollup.ledger))).stdout, "verify refuses another prover")
 })
 
-live("by docs/prover/hosts.md and docs/prover/postgres.md, hosts join, and join a restored database, too", function*() {
+live("by docs/prover/hosts.md, hosts join, and join a restored database, too", function*() {
   const database = Redacted.value(yield* Effect.provide(freshDatabase, yield* Layer.build(Postgres.layer)))
   const useDatabase = (url) => writeFileSync(join(folder, "database.url"), url, { mode: 0o600 })
   useDatabase(database)
   const cluster = { database: "database.url", name: "first", listen: { host: "127.0.0.1", port: 0 } }
   const config = JSON.parse(readFileSync(join(folder, "prover.json"), "utf8"))
   writeFileSync(join(folder, "first.json"), JSON.stringify({ ...config, data: "first", cluster }), { mode: 0o600 })
-  const hostsGuide = textOf("docs/prover/hosts.md").replaceAll("0.0.0.0:4600", "127.0.0.1:0")
+  const [aboutHosts, aboutPostgres] = textOf("docs/prover/hosts.md").split("\n## Postgres\n")
+  const hostsGuide = aboutHosts.replaceAll("0.0.0.0:4600", "127.0.0.1:0")
     .replaceAll(/--advertise ([\w-]+)\.example/g, "--advertise 127.0.0.1 --name $1").replace("--workers 4", "--workers 1")
 
   const { hostname, password, port, username } = new URL(database)
   const restored = Object.assign(new URL(database), { pathname: "/name" }).href
-  const guide = textOf("docs/prover/postgres.md")
+  const guide = aboutPostgres
     .replace("lignum.dump postgres://user:password@host/name", `lignum.dump ${database}`)
     .replace("--host=host --username=user", `--host=${hostname} --username=${username}`)
     .replace("--dbname=postgres://user:password@host/name", `--dbname=${restored}`)
