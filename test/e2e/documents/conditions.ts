@@ -5,7 +5,6 @@ import { conditionCodes, conditions, severitiesOf, type Severity, usualCureOf } 
 import { postingConditions } from "../../../src/domain/conditions/Posting.ts"
 import { validatingConditions } from "../../../src/domain/conditions/Validating.ts"
 import { watchingConditions } from "../../../src/domain/conditions/Watching.ts"
-import { textOf } from "./pages.ts"
 
 const ofRollup = { ...postingConditions, ...validatingConditions, ...watchingConditions }
 
@@ -25,16 +24,7 @@ ${
     .join("")
 }`
 
-/** The glossary's entries for the terms that a text uses outside of its code. */
-const termsIn = (text: string): string => {
-  const prose = text.replaceAll(/`[^`]*`/g, "")
-  const entries = textOf("docs/reference/glossary.md").matchAll(/^- \*\*([a-z][a-z -]*):\*\* .*$/gm)
-  return [...entries].filter(([, term]) => new RegExp(`\\b${term}(e?s)?\\b`, "i").test(prose)).map(([entry]) => entry).join("\n")
-}
-
-export const conditionsPage = (): string => `${tables()}\n## The terms on this page\n\n${termsIn(tables())}\n`
-
-const tables = (): string => `# Conditions
+export const conditionsPage = (): string => `# Conditions
 
 lignum names each condition that needs you by a code, which stays the same while the wording may change. Capitals stand for what the message names.
 
@@ -43,7 +33,7 @@ lignum names each condition that needs you by a code, which stays the same while
 - *After* says how long a condition must last before it is an alarm; at the node's start, it is one at once. An alarm ends with its condition.
   The node meets some conditions only while it tries something. Such an alarm also ends when it has not *recurred* for the stated time.
 
-The first three tables are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them, and [the last section](#the-terms-on-this-page) explains lignum's terms.
+The first three tables are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them, and [the glossary](glossary.md) explains lignum's terms.
 
 ## Fatal
 
