@@ -2,10 +2,10 @@
 /** Whole nodes whose `lignum-sp1` buys from a STAND-IN for Succinct's network. No real service takes part. */
 import { beforeAll, describe, expect, it } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
+import fs from "node:fs"
 import { join } from "node:path"
 import { startProcess } from "../../../bench/rig/NodeProcess.ts"
 import { sumOf } from "../../../src/domain/Amount.ts"
-import { writePrivateFile } from "../../../src/platform/config/PrivateFile.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { canBuildSp1 } from "../../support/rust.ts"
 import { alarmsOf, buildEngines, newKey, openStage, startCounter, startService } from "./engines.ts"
@@ -77,7 +77,7 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
         const cluster = { name: "control", roles: ["control"] }
         const own = { ...config, cluster, buying: { dailyBudget: `${budget} wei` }, settling: { blocksPerUpdate: 2 } }
         const [node] = yield* rig.startNodes(1, { database: "postgres", config: own })
-        yield* writePrivateFile(stage.at("database.url"), Redacted.value(node.database))
+        fs.writeFileSync(stage.at("database.url"), Redacted.value(node.database), { mode: 0o600 })
         const startHost = (name) => {
           const flags = ["--role", "prover", "--database-file", stage.at("database.url"), "--keys", stage.keys, "--name", name, "--listen", "127.0.0.1:0"]
           return startProcess({ name, flags, main: join(packageRoot, "src/main.ts"), nodeFlags: [], logFile: stage.at(`${name}.log`) })
