@@ -44,7 +44,7 @@ type RpcEndpoint = Parameters<typeof SocketTransport.listening>[0]
 const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
   Effect.fnUntraced(function*(control: Control | undefined, deployment: Deployment) {
     // A single node always has a signer.
-    const { attend, costs, gossip, ports, serve } = control!
+    const { attend, costs, gossip, ports, serve, serveTools } = control!
     yield* expectStoreOf(deployment, data)
     const clients = Layer.provideMerge(connectRoles, MemoryTransport.layer)
     const roles = Context.merge(ports, yield* Layer.build(Layer.merge(gossip, clients)))
@@ -54,7 +54,7 @@ const placeHere = (data: string, api: ApiPort, rpc: RpcEndpoint | undefined) =>
     if (rpc === undefined) return { address: undefined, connect }
     const { address, transport } = yield* SocketTransport.listening(rpc)
     const served = roles.pipe(Context.add(NodeService, node), Context.add(RoleTransport, transport))
-    yield* Effect.provideContext(Layer.build(serveNode), served)
+    yield* Effect.provideContext(Effect.andThen(Layer.build(serveNode), serveTools), served)
     return { address, connect }
   })
 

@@ -2,13 +2,16 @@
  * A prover's node as a layer, for a program that embeds it.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Cause, Context, Deferred, Effect, Exit, Layer, Metric, Schema, Scope, Stream } from "effect"
+import { Cause, Context, Deferred, Effect, Exit, Layer, Metric, Option, Schema, Scope, Stream } from "effect"
 import { NodeUnfit } from "../domain/Condition.ts"
 import type { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { startNode } from "./Node.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
+import type { KeptViews } from "./node/KeptViews.ts"
 import { decodeNodeConfig, type NodeConfig } from "./node/NodeConfig.ts"
 import type { ProverService, StartedNode } from "./node/ProverService.ts"
+import { answerWith } from "./public/PublicAnswers.ts"
+import { type Line, NodeLost, type NodeRoles, rolesOver } from "./public/PublicRoles.ts"
 
 type Fields = typeof NodeConfig.Encoded
 
@@ -55,6 +58,19 @@ const endingWith = (
   }
 }
 
+/** The line to a node in this process, which is lost when the node stops. */
+const lineTo = (failure: Effect.Effect<never, ProverFailed>, views: KeptViews): Line => {
+  const lost = Effect.catchCause(failure, (cause) => {
+    const reason = Option.match(Cause.findErrorOption(cause), { onNone: () => "it has stopped", onSome: ({ message }) => message })
+    return Effect.fail(new NodeLost({ reason }))
+  })
+  return {
+    calls: answerWith(views),
+    call: (call) => Effect.raceFirst(lost, Effect.catchCauseIf(call, Cause.hasInterruptsOnly, () => lost)),
+    follow: (changes) => Stream.interruptWhen(changes, lost)
+  }
+}
+
 const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem }: NodeOptions<E>) {
   const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")
   const options = proofSystem && { proofSystem: Layer.succeedContext(yield* Layer.build(proofSystem)) }
@@ -75,7 +91,8 @@ const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem 
   )
   // This makes the service follow the roles. In a cluster, they may run only when another host has joined.
   yield* Effect.forkScoped(node.status)
-  return endingWith(Deferred.await(failed), node)
+  const failure = Deferred.await(failed)
+  return Context.add(rolesOver(lineTo(failure, node.views)), Prover, endingWith(failure, node))
 })
 
 /**
@@ -96,14 +113,14 @@ export class Prover extends Context.Service<Prover, ProverService<ProverFailed>>
   /**
    * Starts a node, which runs until the layer's scope closes. It logs to the caller's logger, handles no signal, and
    * ignores the variables that set fields of `lignum node`. Each node needs its own `data`, account and `api.port`.
-   * With a `cluster` section, it is the first host, and `runHost` adds others.
+   * With a `cluster` section, it is the first host, and `runHost` adds others. The layer also provides the node's roles.
    *
    * The layer does not wait for L1 or the ledger. While they do not answer, the node has an alarm and tries again.
    */
   static readonly layer = <E = never>(
     config: ProverConfig,
     options: NodeOptions<E> = {}
-  ): Layer.Layer<Prover, ConfigurationUnusable | ProverFailed | E> => {
-    return Layer.provide(Layer.effect(Prover, start(config, options)), NodeServices.layer)
+  ): Layer.Layer<Prover | NodeRoles, ConfigurationUnusable | ProverFailed | E> => {
+    return Layer.provide(Layer.effectContext(start(config, options)), NodeServices.layer)
   }
 }

@@ -1,5 +1,6 @@
 /**
- * `lignum/prover`: runs a prover's node in a program of its own, which may bring its own proof system.
+ * `lignum/prover`: runs a prover's node in a program of its own, which may bring its own proof system, and
+ * offers the roles of that node, or of a running one, as services.
  */
 export { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 export { runMain } from "../platform/process/RunMain.ts"
@@ -17,7 +18,11 @@ export { type Merge, mergedProofs, type MergingProver, type ProvenRange, type Ra
 export { type AppendedBlock, type OnProgress, ProofInvalid, ProofSystem, ProvingFailed, type Submission } from "../proofs/ProofSystem.ts"
 export { witnessFile } from "../proofs/WitnessFile.ts"
 export type { ProverStatus } from "./api/sections.ts"
+export { connectToNode, type NodeLocation } from "./connectToNode.ts"
 export type { NodeOptions } from "./node/buildNode.ts"
 export { Prover, type ProverConfig, ProverFailed } from "./Prover.ts"
+export { CheckpointWatcher, FeeController, NodeLost, type NodeRoles, ProverPool, RewardAuditor, Settler, TreePlanner } from "./public/PublicRoles.ts"
+export { OfferFailed } from "./public/PublicRpcs.ts"
+export { SecretRefused } from "./public/RemoteLine.ts"
 export { type JoiningHost, runHost } from "./runHost.ts"
 export { runNode } from "./runNode.ts"

@@ -11,6 +11,7 @@ import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
+import { keepViews } from "../../prover/node/KeptViews.ts"
 import { L1Config, NodeConfig, ProvingConfig, SettlingConfig } from "../../prover/node/NodeConfig.ts"
 import { costsOf, NodeService } from "../../prover/node/NodeService.ts"
 import { type ProverService, proverService } from "../../prover/node/ProverService.ts"
@@ -142,7 +143,8 @@ export const startProver = Effect.fnUntraced(
     const node = yield* NodeService.make({ account, chainId }, { changes }, () => Effect.void).pipe(
       Effect.provideContext(ports)
     )
-    const service = yield* proverService(account, Effect.succeed(Context.add(ports, NodeService, node)), Effect.never)
+    const views = yield* keepViews(Effect.succeed(Context.add(ports, NodeService, node)))
+    const service = proverService(account, views, Effect.never)
     yield* service.status
 
     const asProver = (action: Effect.Effect<void>): Effect.Effect<void> => {

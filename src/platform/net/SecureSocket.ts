@@ -72,6 +72,9 @@ export const version = 1
 /** The ALPN name of a service, such as `lignum/1/tree-planner`. */
 export const protocolOf = (service: string): string => `lignum/${version}/${service}`
 
+/** The ALPN name of a version of the calls that tools make. It stays the same when `version` changes. */
+export const publicProtocol = (ofCalls: number): string => `lignum/public/${ofCalls}`
+
 /** Every client also offers this protocol. A listener that does not know the requested one chooses it to return its version. */
 const greeting = "lignum/version"
 
@@ -169,10 +172,16 @@ export const listen = Effect.fnUntraced(function*(options: {
   }
 })
 
+const otherSecret = "it uses another secret, or is not lignum: copy its secret file to this machine"
+
 /** No lignum process could be reached at an address. The caller retries. */
 export class NotConnected extends Schema.TaggedError<NotConnected>()("NotConnected", { address: Address, reason: Schema.String }) {
   override get message() {
     return `cannot connect to ${this.address.host}:${this.address.port}: ${this.reason}`
+  }
+
+  get hasOtherSecret(): boolean {
+    return this.reason === otherSecret
   }
 }
 
@@ -180,7 +189,7 @@ const hungUp = "it closed the connection during the handshake; it may be stoppin
 
 const reasonOf = (error: Error & { readonly code?: string }): string => {
   if (error.code === "ECONNREFUSED") return "connection refused"
-  if (/alert|decrypt|bad record mac|psk/i.test(error.message)) return `it uses another secret, or is not lignum: copy its secret file to this machine`
+  if (/alert|decrypt|bad record mac|psk/i.test(error.message)) return otherSecret
   if (error.code === "ECONNRESET") return hungUp
   return error.message
 }
@@ -188,6 +197,7 @@ const reasonOf = (error: Error & { readonly code?: string }): string => {
 /** Explains why a listener that returned its version refused a protocol. */
 const refusal = (protocol: string, theirs: string): string => {
   const [, ours, service] = protocol.split("/")
+  if (ours === "public") return `its lignum is too old for version ${service} of the public calls, so upgrade it`
   if (theirs === ours) return `it does not serve the ${service}`
   return `it speaks version ${theirs} of lignum's protocol and this process version ${ours}: install the same release of lignum on both ends`
 }

@@ -18,7 +18,7 @@ import type { ExchangeView } from "../roles/exchange/ProofExchange.ts"
 import type { PoolStatus } from "../roles/pool/ProverPool.ts"
 import type { AuditReport } from "../roles/auditor/RewardAuditor.ts"
 import type { SettlerStatus, TurnStatus } from "../roles/settler/Settler.ts"
-import type { NodeState } from "./NodeState.ts"
+import type { ChainSection, NodeState } from "./NodeState.ts"
 
 /** The newest view of each role. A role that has not answered yet is absent. */
 export interface Views {
@@ -42,6 +42,18 @@ const milliseconds = (seconds: bigint | null): number | null => seconds === null
 
 const phaseOf = (turn: TurnStatus | null) => turn === null || turn.endsAt === null ? "idle" : turn.inFallback ? "turn" : "race"
 
+/** The part of the section `chain` that L1 tells. */
+export const chainOnL1 = (l1: L1View, settledHeight: Views["settledHeight"]): Omit<typeof ChainSection.Type, "head" | "provenTo"> => ({
+  tip: l1.tip,
+  ...settledHeight !== undefined && { settledHeight },
+  l1Block: l1.l1Block,
+  checkpoints: l1.checkpoints.slice(0, shownCheckpoints).map(({ checkpoint, registeredAt }) => ({
+    number: checkpoint.number,
+    registeredAt: 1_000 * Number(registeredAt)
+  })),
+  waiting: l1.waiting
+})
+
 /** Each section, as soon as all of its roles have answered. */
 export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: (views: Views) => NonNullable<NodeState[Name]> | undefined } = {
   node: ({ node }) =>
@@ -60,14 +72,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       head: planner.head,
       // The planner may hear of a new tip later.
       provenTo: planner.provenTo.number < l1.tip.number ? l1.tip : planner.provenTo,
-      tip: l1.tip,
-      ...settledHeight !== undefined && { settledHeight },
-      l1Block: l1.l1Block,
-      checkpoints: l1.checkpoints.slice(0, shownCheckpoints).map(({ checkpoint, registeredAt }) => ({
-        number: checkpoint.number,
-        registeredAt: 1_000 * Number(registeredAt)
-      })),
-      waiting: l1.waiting
+      ...chainOnL1(l1, settledHeight)
     },
 
   work: ({ node, planner, pool, settledHeight }) => {

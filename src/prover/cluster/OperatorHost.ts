@@ -31,8 +31,8 @@ import { type ControlChild, openHostDatabase, startHost } from "./startHost.ts"
 
 type Operator = SharedConfig.SharedConfig
 
-/** Serves the node as a whole. Like a role, this child runs on one control host at a time, and takes its ports along. */
-const nodeChild = Effect.fnUntraced(function*({ data }: HostSettings, { api }: Operator, { attend, serve }: Control) {
+/** Serves the node as a whole, also to tools. Like a role, this child runs on one control host at a time, and takes its ports along. */
+const nodeChild = Effect.fnUntraced(function*({ data }: HostSettings, { api }: Operator, { attend, serve, serveTools }: Control) {
   const database = yield* Database
   const reprice: Reprice = (price) => Effect.provideService(SharedConfig.reprice(price), Database, database)
   const holdApi = yield* keepApi((parts) => Effect.flatMap(openApi(api, data), (port) => serve(port, parts, reprice)))
@@ -40,7 +40,8 @@ const nodeChild = Effect.fnUntraced(function*({ data }: HostSettings, { api }: O
     name: "node",
     start: Effect.gen(function*() {
       const node = yield* Effect.tap(holdApi, attend)
-      yield* Effect.provideService(Layer.build(serveRole("node", NodeRpcs, NodeService)), NodeService, node)
+      const servers = Effect.andThen(Layer.build(serveRole("node", NodeRpcs, NodeService)), serveTools)
+      yield* Effect.provideService(servers, NodeService, node)
       return Effect.never
     })
   }

@@ -1,22 +1,12 @@
 /**
  * What a program sees of a node that runs in its own process.
- *
- * Asking the roles for each answer would fail just when it matters: a call to a crashed role waits for its restart,
- * and under `TestClock` that is for ever. So the newest view of each role is kept, and answers are made of those.
  */
-import { type Context, Deferred, Effect, Latch, Option, Predicate, type Scope, Stream, SubscriptionRef } from "effect"
-import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { Effect, Option, Predicate, Stream } from "effect"
 import type { Address } from "../../domain/Hash.ts"
-import { superviseLoops } from "../../platform/process/Loops.ts"
 import { nodeChanges } from "../api/nodeChanges.ts"
 import type { ActiveAlarm, EarningsSection, StateChange } from "../api/NodeState.ts"
 import { type ProverStatus, sections, statusOf, type Views } from "../api/sections.ts"
-import { viewChanges } from "../api/viewChanges.ts"
-import type { NodeService } from "./NodeService.ts"
-import type { Roles } from "./ProverNode.ts"
-
-/** The clients through which a node is watched. */
-export type NodeClients = Roles | NodeService | LedgerSource
+import type { KeptViews } from "./KeptViews.ts"
 
 /**
  * A running node. Amounts are wei, and times are milliseconds since 1970. After the node has stopped, `status`,
@@ -47,44 +37,22 @@ export interface ProverService<E> {
 /** The service as a node makes it. Only `failure` fails, and the other members stop answering when the scope closes. */
 export interface StartedNode<E> extends Omit<ProverService<never>, "failure">, Pick<ProverService<E>, "failure"> {}
 
-/** Makes the service. It follows the roles from its first use on, so a node that no program watches pays nothing. */
-export const proverService = Effect.fnUntraced(function*<E>(
-  account: Address,
-  connect: Effect.Effect<Context.Context<NodeClients>, never, Scope.Scope>,
-  failure: Effect.Effect<never, E>
-): Effect.fn.Return<StartedNode<E>, never, Scope.Scope> {
-  const views = yield* SubscriptionRef.make<Views>({})
-  const isUsed = yield* Latch.make()
-  const isClosed = yield* Latch.make()
-  const connected = yield* Deferred.make<Context.Context<NodeClients>>()
-  const keep = (changed: Views): Effect.Effect<void> => SubscriptionRef.update(views, (all) => ({ ...all, ...changed }))
-  yield* Effect.forkScoped(Effect.gen(function*() {
-    yield* isUsed.await
-    const clients = yield* connect
-    yield* Deferred.succeed(connected, clients)
-    const follow = Effect.provideContext(Stream.runForEach(viewChanges, keep), clients)
-    yield* superviseLoops({ "follower of the roles": follow })
-  }))
-  yield* Effect.addFinalizer(() => isClosed.open)
-
+export const proverService = <E>(account: Address, views: KeptViews, failure: Effect.Effect<never, E>): StartedNode<E> => {
   /** Waits until the views allow an answer. Is interrupted if the node stops before. */
   const first = Effect.fnUntraced(function*<A>(answerOf: (views: Views) => A | undefined): Effect.fn.Return<A> {
-    const present = answerOf(yield* SubscriptionRef.get(views))
+    const present = answerOf(yield* views.present)
     if (present !== undefined) return present
-    yield* isUsed.open
-    const answers = SubscriptionRef.changes(views).pipe(Stream.map(answerOf), Stream.filter(Predicate.isNotUndefined))
-    const answer = yield* Stream.runHead(Stream.interruptWhen(answers, isClosed.await))
+    const answers = views.changes.pipe(Stream.map(answerOf), Stream.filter(Predicate.isNotUndefined))
+    const answer = yield* Stream.runHead(Stream.interruptWhen(answers, views.closed))
     return Option.isSome(answer) ? answer.value : yield* Effect.interrupt
   })
-  const events = Effect.map(Effect.andThen(isUsed.open, Deferred.await(connected)), (clients) => {
-    return Stream.provideContext(nodeChanges, clients)
-  })
+  const events = Effect.map(views.clients, (clients) => Stream.provideContext(nodeChanges, clients))
   return {
     account,
     status: first(statusOf),
     alarms: first((views) => sections.node(views)?.alarms),
     earnings: first(sections.earnings),
-    events: Stream.interruptWhen(Stream.unwrap(events), isClosed.await),
+    events: Stream.interruptWhen(Stream.unwrap(events), views.closed),
     failure
   }
-})
+}

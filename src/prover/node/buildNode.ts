@@ -32,6 +32,7 @@ import { withBlockTime } from "../../domain/ProofTimes.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
 import { exportTraces } from "../../platform/telemetry/TraceExport.ts"
 import { isDevelopmentChain } from "../../proofs/keys/DevelopmentKeys.ts"
+import { ProofFiles } from "../../proofs/ProofFiles.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { type ApiAddress, type ApiPort, openApiPort } from "../api/ApiPort.ts"
 import { serveApi } from "../api/ApiServer.ts"
@@ -41,6 +42,7 @@ import { watchNode } from "../checks/NodeChecks.ts"
 import { keepWatching } from "../checks/Watch.ts"
 import { identityBytes, loadIdentity } from "../gossip/libp2p/Identity.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
+import { servePublic } from "../public/PublicAnswers.ts"
 import { FeeController, FeeControllerRpcs } from "../roles/fees/FeeController.ts"
 import { announceIn } from "../rpc/Announcement.ts"
 import { serveOverHttp } from "../rpc/HttpRpc.ts"
@@ -48,6 +50,7 @@ import { openPurchases, Purchases } from "../store/Purchases.ts"
 import { fetchPatiently, witnessFilesFrom } from "../witnesses/LedgerFiles.ts"
 import { openTables } from "./EmbeddedStore.ts"
 import { hasSource } from "./hasSource.ts"
+import { keepViews, type NodeClients } from "./KeptViews.ts"
 import { ledgerUrls, type NodeAddresses } from "./NodeAddresses.ts"
 import type { NodeConfig } from "./NodeConfig.ts"
 import { apiFile, apiTokenFile, identityFile, RpcFile, rpcFile } from "./NodeFiles.ts"
@@ -55,7 +58,7 @@ import { costsOf, type NodeParts, NodeService, type Reprice } from "./NodeServic
 import type { MachineProving, OperatorSettings } from "./OperatorSettings.ts"
 import { l1Port, peersPort } from "./Ports.ts"
 import { expectKeysOf, inRollupsOrder, ownSystems, provingSystems } from "./ProofPorts.ts"
-import { type NodeClients, proverService } from "./ProverService.ts"
+import { proverService } from "./ProverService.ts"
 import { roleSettings } from "./RoleSettings.ts"
 import { watchIsolation } from "../checks/Isolation.ts"
 import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
@@ -180,7 +183,12 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
     const url = yield* serveOverHttp(FeeControllerRpcs, FeeController, quotePort, "as `quotePort`")
     yield* Effect.logInfo(`the node answers quotes at ${url}`)
   })
-  return { ports, costs, gossip, serve, attend }
+  /** Serves the public calls on the transport. */
+  const serveTools = Effect.gen(function*() {
+    const clients = Context.merge(yield* Effect.context<NodeClients>(), heightsOf(plan))
+    yield* servePublic(yield* keepViews(Effect.succeed(clients)))
+  })
+  return { ports, costs, gossip, serve, attend, serveTools }
 })
 
 /** Makes the checks that run beside a node. A host that only proves needs no L1, so it checks only its disk. */
@@ -201,7 +209,8 @@ interface Placed {
 }
 
 /**
- * Starts a node, which runs until the scope closes. Returns the service by which its program watches it.
+ * Starts a node, which runs until the scope closes. Returns the service by which its program watches it, and the views
+ * behind that.
  *
  * @param deployment may wait for the contracts
  * @param place starts the proving worker, and the control roles if the plan has a signer
@@ -222,11 +231,13 @@ export const buildNode = Effect.fnUntraced(function*<E, E2, R2, E3, R3>(
     const host = Context.merge(systems, yield* Effect.provideContext(openHost(plan), systems))
     const control = signer && (yield* onL1(openControl(plan, known, signer, Context.get(systems, ProofSystem).mergeWork)))
     const { address, connect } = yield* Effect.provideContext(place(control, known), host)
-    if (address === undefined || data === undefined) return connect
-    yield* announceIn(join(data, rpcFile), Schema.encodeSync(RpcFile)({ ...address, pid: process.pid }))
-    return connect
+    if (address !== undefined && data !== undefined) {
+      yield* announceIn(join(data, rpcFile), Schema.encodeSync(RpcFile)({ ...address, pid: process.pid }))
+    }
+    return Effect.map(connect, Context.merge(Context.add(heightsOf(plan), ProofFiles, Context.get(host, ProofFiles))))
   })
   const connect = yield* Effect.raceFirst(start, unfit)
   yield* logEvent("NodeRunning", `prover ${proverOf(operator)} is running`)
-  return yield* proverService(proverOf(operator), Effect.map(connect, Context.merge(heightsOf(plan))), unfit)
+  const views = yield* keepViews(connect)
+  return { ...proverService(proverOf(operator), views, unfit), views }
 }, (building, { operator }) => Effect.provideService(building, CurrentSpeaker, Struct.pick(operator, ["hasSource"])))

@@ -84,7 +84,7 @@ const reconnect = (service: ServiceName): RetryOptions<unknown> => ({
  * A killed server breaks the connection. A server that stops cleanly interrupts its calls first. The caller treats both alike. If the
  * caller itself had been interrupted, this code would not run.
  */
-const isLost = (cause: Cause.Cause<unknown>): boolean => Cause.hasInterruptsOnly(cause) || Cause.squash(cause) instanceof RpcClientError.RpcClientError
+export const isLost = (cause: Cause.Cause<unknown>): boolean => Cause.hasInterruptsOnly(cause) || Cause.squash(cause) instanceof RpcClientError.RpcClientError
 
 const lostOr = (cause: Cause.Cause<unknown>) =>
   isLost(cause) ? Cause.fail(new ServiceLost({ reason: Cause.hasInterruptsOnly(cause) ? "it has stopped" : oneLine(cause) })) : cause

@@ -20,10 +20,13 @@ import {
   type ListenLimits,
   type Located,
   protocolOf,
+  publicProtocol,
   type Secret
 } from "../../platform/net/SecureSocket.ts"
 
-const serviceOf = (protocol: string): ServiceName | undefined => serviceNames.find((service) => protocolOf(service) === protocol)
+const protocolFor = (service: ServiceName): string => service === "public-v1" ? publicProtocol(1) : protocolOf(service)
+
+const serviceOf = (protocol: string): ServiceName | undefined => serviceNames.find((service) => protocolFor(service) === protocol)
 
 /** How long a connection waits for its service to get a server. Then it is closed, and the client reconnects if necessary. */
 const serverTimeout = "10 seconds"
@@ -138,7 +141,7 @@ export const connecting = (options: {
 }): RoleTransport["Service"] => ({
   serve: (service) => Effect.die(new Error(`the ${service} cannot be served here: this transport does not listen`)),
   connect: (service) =>
-    Effect.flatMap(dial({ ...options, protocol: protocolOf(service) }), (socket) =>
+    Effect.flatMap(dial({ ...options, protocol: protocolFor(service) }), (socket) =>
       // A long timeout, because a busy process may be slow to answer a ping.
       RpcClient.makeProtocolSocket({ pingTimeout: "30 seconds", retryPolicy: Schedule.min([Schedule.exponential("50 millis"), Schedule.spaced("1 second")]) })
         .pipe(

@@ -16,6 +16,17 @@ export type ProofIntake = (
   fetchFile: FetchFile
 ) => Effect.Effect<boolean, ProofInvalid | BlocksUnknown | ProofNotStored>
 
+/** Offers a large proof. The caller has checked that the file is the one that the proof names. */
+export const offerWithFile = Effect.fnUntraced(function*(
+  planner: TreePlanner["Service"],
+  files: ProofFiles,
+  proof: Proof,
+  file: Uint8Array
+): Effect.fn.Return<boolean, ProofInvalid | BlocksUnknown | ProofNotStored> {
+  yield* orNotStored(files.put(proof, file))
+  return yield* Effect.tapError(planner.offer({ proof }), () => orNotStored(files.discard(proof.id)))
+})
+
 /** @param onMissing runs when no peer has sent a file */
 export const makeProofIntake = Effect.fnUntraced(function*(
   onMissing: Effect.Effect<void>
@@ -38,8 +49,7 @@ export const makeProofIntake = Effect.fnUntraced(function*(
     if (!(yield* planner.wants({ statement: proof.statement }))) return false
     const file = yield* fetchFile
     if (Option.isNone(file)) return yield* Effect.as(onMissing, false)
-    yield* orNotStored(files.put(proof, file.value))
-    return yield* Effect.tapError(planner.offer({ proof }), () => orNotStored(files.discard(proof.id)))
+    return yield* offerWithFile(planner, files, proof, file.value)
   })
 
   return (proof, fetchFile) =>

@@ -1,0 +1,81 @@
+/**
+ * The roles of a running node or cluster as a layer, for a tool in another process.
+ */
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
+import { type Duration, Effect, type FileSystem, Layer, Predicate, Schema } from "effect"
+import { defaulting } from "../domain/Defaulting.ts"
+import { PositiveDuration } from "../domain/FiniteDuration.ts"
+import { ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+import type { PrivateFileUnusable } from "../platform/config/PrivateFile.ts"
+import { Address, readSecret } from "../platform/net/SecureSocket.ts"
+import { readDatabaseUrl } from "./node/NodeConfig.ts"
+import { type NodeLost, type NodeRoles, rolesOver } from "./public/PublicRoles.ts"
+import { openLine, patiently, type SecretRefused, usualPatience } from "./public/RemoteLine.ts"
+import { RoleTransport } from "./rpc/RoleTransport.ts"
+import { connecting } from "./rpc/SocketTransport.ts"
+
+const patience = defaulting(PositiveDuration, usualPatience)
+
+const OfNode = Schema.Struct({
+  host: defaulting(Address.fields.host, "127.0.0.1"),
+  port: Address.fields.port,
+  secretFile: Schema.String,
+  patience
+})
+
+const OfCluster = Schema.Struct({ database: Schema.String, patience })
+
+/**
+ * Where a node is. A single node has the fields of its section `rpc`. A cluster has its `cluster.database`, which is a
+ * URL or a file with one. `patience` is how long the node may be away, by default "1 minute".
+ */
+export type NodeLocation = typeof OfNode.Encoded | typeof OfCluster.Encoded
+
+interface Way {
+  readonly transport: RoleTransport["Service"]
+  readonly patience: Duration.Duration
+}
+
+type Finding = Effect.fn.Return<Way, ConfigurationUnusable | PrivateFileUnusable | NodeLost, FileSystem.FileSystem>
+
+const name = "the options of `connectToNode`"
+
+const findNode = Effect.fnUntraced(function*(location: unknown): Finding {
+  const { host, patience, port, secretFile } = yield* decodeConfiguration(OfNode, name)(location)
+  const secret = yield* readSecret(secretFile)
+  return { patience, transport: connecting({ secret, locate: Effect.succeed({ host, port }) }) }
+})
+
+const findCluster = Effect.fnUntraced(function*(location: unknown): Finding {
+  const { database, patience } = yield* decodeConfiguration(OfCluster, name)(location)
+  const url = yield* readDatabaseUrl(database)
+  const { addressIn, secretIn } = yield* Effect.promise(() => import("./public/ClusterLookup.ts"))
+  const secret = yield* patiently(secretIn(url), patience)
+  return { patience, transport: connecting({ secret, locate: addressIn(url) }) }
+})
+
+const unusable = ({ cure, path, reason }: PrivateFileUnusable): Effect.Effect<never, ConfigurationUnusable> => {
+  return Effect.fail(new ConfigurationUnusable({ path, reason: cure === undefined ? reason : `${reason}. ${cure}` }))
+}
+
+const connect = Effect.fnUntraced(function*(location: NodeLocation) {
+  const find = Predicate.hasProperty(location, "database") ? findCluster : findNode
+  const { patience, transport } = yield* Effect.catchTag(find(location), "PrivateFileUnusable", unusable)
+  return rolesOver(yield* Effect.provideService(openLine(patience), RoleTransport, transport))
+})
+
+/**
+ * Provides the roles of a running node or cluster. The layer waits until the node answers. Calls and streams go on after
+ * a restart or a failover, and fail with `NodeLost` if the node is away for longer than `patience`.
+ *
+ * @example
+ * ```ts
+ * const node = connectToNode({ port: 7711, secretFile: "rpc.secret" })
+ * runMain(Effect.provide(RewardAuditor.use(({ claim }) => claim), node))
+ * ```
+ */
+export const connectToNode = (
+  location: NodeLocation
+): Layer.Layer<NodeRoles, ConfigurationUnusable | SecretRefused | NodeLost> => {
+  return Layer.provide(Layer.effectContext(connect(location)), NodeFileSystem.layer)
+}

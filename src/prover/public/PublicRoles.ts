@@ -1,0 +1,102 @@
+/**
+ * A node's roles as services for programs. They offer what a tool needs, and none of the calls between the roles.
+ *
+ * Amounts are wei, and times are milliseconds since 1970.
+ */
+import { Context, Effect, Option, Schema, Stream } from "effect"
+import type { Quote } from "../../domain/fees/Quote.ts"
+import type { Proof } from "../../domain/Proof.ts"
+import { loadFile } from "../../proofs/ProofFiles.ts"
+import type { ProofInvalid } from "../../proofs/ProofSystem.ts"
+import type { PriceSection, SettlingSection, WorkSection } from "../api/NodeState.ts"
+import type { AuditorState, OfferFailed, PlannerState, PublicCalls, QuoteRequest, WatcherState } from "./PublicRpcs.ts"
+
+/** The node has stopped, or could not be reached in time. A claim or an offer may still have reached it. */
+export class NodeLost extends Schema.TaggedError<NodeLost>()("NodeLost", { reason: Schema.String }) {
+  override get message(): string {
+    return `the node does not answer (${this.reason}): check that it runs, and that this program has its address`
+  }
+}
+
+/** What every role offers. While a role restarts or moves to another host, its last state stays, and its calls wait. */
+export interface Role<State> {
+  /** The present state. After a node's start, it waits until the role has read L1 and the ledger, if it needs them. */
+  readonly state: Effect.Effect<State, NodeLost>
+  /** The present state, then each new one. A slow reader skips to the newest. The stream ends only with an error. */
+  readonly changes: Stream.Stream<State, NodeLost>
+}
+
+/** Reads L1: the last settled block, the checkpoints that wait for proofs, and the newest updates. */
+export class CheckpointWatcher extends Context.Service<CheckpointWatcher, Role<typeof WatcherState.Type>>()(
+  "lignum/prover/CheckpointWatcher"
+) {}
+
+interface Planning extends Role<typeof PlannerState.Type> {
+  /**
+   * Hands in a proof, which the node verifies and then uses like a peer's. Returns `false` if the node had the proof,
+   * or if its blocks are settled. Peers get the proof only when they ask for missing ones.
+   */
+  readonly offer: (proof: Proof) => Effect.Effect<boolean, ProofInvalid | OfferFailed | NodeLost>
+}
+
+/** Keeps the proofs of unsettled blocks, finds their heaviest tree, and decides what the node proves next. */
+export class TreePlanner extends Context.Service<TreePlanner, Planning>()("lignum/prover/TreePlanner") {}
+
+/** Has the proofs made: the proving hosts, and what each of them works on. */
+export class ProverPool extends Context.Service<ProverPool, Role<typeof WorkSection.Type>>()("lignum/prover/ProverPool") {}
+
+interface Pricing extends Role<typeof PriceSection.Type> {
+  /** A transaction's fee, and the cap to sign so that the transaction stays valid for some blocks. */
+  readonly quote: (request: typeof QuoteRequest.Type) => Effect.Effect<Quote, NodeLost>
+}
+
+/** Follows the price of proving, and votes on L1 to raise it. */
+export class FeeController extends Context.Service<FeeController, Pricing>()("lignum/prover/FeeController") {}
+
+/** Submits state updates to L1, in the race or in the node's turn. */
+export class Settler extends Context.Service<Settler, Role<typeof SettlingSection.Type>>()("lignum/prover/Settler") {}
+
+interface Auditing extends Role<typeof AuditorState.Type> {
+  /**
+   * Asks the node to claim its credit, however small it is. L1 pays the account's usual receiver. The call does not
+   * wait for L1, and the state's `claiming` tells what becomes of the claim.
+   */
+  readonly claim: Effect.Effect<void, NodeLost>
+}
+
+/** Checks the node's credit on L1 against the rules, and claims it. */
+export class RewardAuditor extends Context.Service<RewardAuditor, Auditing>()("lignum/prover/RewardAuditor") {}
+
+/** The six roles of one node. */
+export type NodeRoles = CheckpointWatcher | TreePlanner | ProverPool | FeeController | Settler | RewardAuditor
+
+/** The way to a node. `call` and `follow` decide what happens to a use of `calls` when the node goes away. */
+export interface Line {
+  readonly calls: PublicCalls
+  readonly call: <A, E>(call: Effect.Effect<A, E>) => Effect.Effect<A, E | NodeLost>
+  readonly follow: <A>(changes: Stream.Stream<A>) => Stream.Stream<A, NodeLost>
+}
+
+/** Makes the services of the node at the end of a line. */
+export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRoles> => {
+  const roleOf = <State>(changes: Stream.Stream<State>): Role<State> => ({
+    state: call(Effect.map(Stream.runHead(changes), Option.getOrThrow)),
+    // After a lost connection, the stream begins with a state that the reader may have.
+    changes: Stream.changes(follow(changes))
+  })
+  const offer = Effect.fnUntraced(function*(proof: Proof) {
+    const file = proof.files?.length === 1 ? { file: yield* loadFile(proof) } : {}
+    return yield* call(calls.offer({ proof, ...file }))
+  })
+  return Context.mergeAll(
+    Context.make(CheckpointWatcher, roleOf(calls.watcherChanges())),
+    Context.make(TreePlanner, { ...roleOf(calls.plannerChanges()), offer }),
+    Context.make(ProverPool, roleOf(calls.poolChanges())),
+    Context.make(FeeController, {
+      ...roleOf(calls.feeChanges()),
+      quote: (request) => Effect.suspend(() => call(calls.quote(request)))
+    }),
+    Context.make(Settler, roleOf(calls.settlerChanges())),
+    Context.make(RewardAuditor, { ...roleOf(calls.auditorChanges()), claim: call(calls.claim()) })
+  )
+}
