@@ -42,7 +42,7 @@ export class ModelLine extends Context.Service<ModelLine, {
 const headerOf = ({ hash, number, timestamp }: ModelBlock): L1Block => ({ number, hash, timestamp })
 
 /** The port, whose questions fail while the line is cut. What it does without L1 it still does. */
-const over = (cut: Ref.Ref<boolean>, l1: L1["Service"]): L1["Service"] =>
+export const over = (cut: Ref.Ref<boolean>, l1: L1["Service"]): L1["Service"] =>
   mapRequests(
     l1,
     (operation, question) =>

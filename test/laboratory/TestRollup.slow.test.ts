@@ -7,12 +7,10 @@ import { hexToBytes, keccak256, stringToHex, toHex } from "viem"
 import { StateRoot, toHex32 } from "../../src/domain/index.ts"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import { bundledProofs, mergedProofs, ProofInvalid, ProofSystem, ProvingFailed } from "../../src/prover/index.ts"
-import { TestRollup, type TestRollupOptions } from "../../src/testing/index.ts"
+import { TestRollup } from "../../src/testing/index.ts"
+import { test } from "./testKit.ts"
 
 const asText = (value: unknown): string => JSON.stringify(value, (_, each) => typeof each === "bigint" ? `${each}` : each)
-
-const test = (name: string, body: (rollup: TestRollup["Service"]) => Generator, options?: TestRollupOptions) =>
-  it.effect(name, () => Effect.provide(Effect.flatMap(TestRollup, Effect.fnUntraced(body)), TestRollup.layer(options)))
 
 describe("a seed", () => {
   /** Two provers' events and log, with their times. With `stalls`, the machine stands still after each proof of a block. */

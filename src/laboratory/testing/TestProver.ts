@@ -5,10 +5,10 @@ import { Context, type Duration, Effect, Exit, Layer, Option, Redacted, Ref, Sch
 import { keccak256, stringToHex } from "viem/utils"
 import { defaulting } from "../../domain/Defaulting.ts"
 import { complete } from "../../platform/config/ConfigurationFields.ts"
-import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 import type { Supervisor } from "../../platform/process/Supervisor.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
-import { ProofSystem } from "../../proofs/ProofSystem.ts"
+import type { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { HintSigner, makeHintSigner } from "../../prover/gossip/HintSignature.ts"
 import { ProofGossip } from "../../prover/gossip/ProofGossip.ts"
 import { keepViews } from "../../prover/node/KeptViews.ts"
@@ -17,20 +17,26 @@ import { costsOf, NodeService } from "../../prover/node/NodeService.ts"
 import { type ProverService, proverService } from "../../prover/node/ProverService.ts"
 import { roleSettings } from "../../prover/node/RoleSettings.ts"
 import type { ProverConfig } from "../../prover/Prover.ts"
+import { servePublic } from "../../prover/public/PublicAnswers.ts"
+import { type NodeLost, type NodeRoles, rolesOver } from "../../prover/public/PublicRoles.ts"
+import { openLine, usualPatience } from "../../prover/public/RemoteLine.ts"
 import { AuditorOptions } from "../../prover/roles/auditor/RewardAuditor.ts"
 import { FeeOptions } from "../../prover/roles/fees/FeeController.ts"
 import { PlannerOptions } from "../../prover/roles/planner/TreePlanner.ts"
 import { SettlerOptions } from "../../prover/roles/settler/Settler.ts"
-import { type RoleName, roleNames } from "../../prover/rpc/RoleTransport.ts"
+import { type RoleName, roleNames, RoleTransport } from "../../prover/rpc/RoleTransport.ts"
 import { usualSettling } from "../market/Market.ts"
 import { MemoryNetwork } from "../MemoryGossip.ts"
 import { ModelChain, modelContracts } from "../ModelChain.ts"
 import { sendAs } from "../ModelConsensus.ts"
+import { over } from "../ModelL1.ts"
 import type { OperatorSettings } from "../OperatorSettings.ts"
-import { makeOperator, type Operator, type OperatorOptions } from "../Simulation.ts"
+import { makeOperator, type Operator } from "../Simulation.ts"
+import { install } from "./Installation.ts"
 import type { Lockstep } from "./Lockstep.ts"
-import { provingWith } from "./OwnProofs.ts"
-import { durationOf, maxBlocksIn, testSystem, type TestWorld } from "./TestWorld.ts"
+import { testSystem } from "./OwnProofs.ts"
+import { SystemOption } from "./Releases.ts"
+import type { TestWorld } from "./TestWorld.ts"
 
 /** A prover that a test has started. Its `status`, `alarms`, `earnings` and `events` are those of a real node. */
 export interface TestProver extends ProverService<never> {
@@ -40,6 +46,10 @@ export interface TestProver extends ProverService<never> {
   readonly start: Effect.Effect<void>
   /** Makes a role of the running node fail. The supervisor restarts it after a pause, so adjust the clock. */
   readonly crash: (role: RoleName) => Effect.Effect<void>
+  /** Stops the node, installs the rollup's newest keys and proof system, and starts the node again. */
+  readonly upgrade: Effect.Effect<void>
+  /** Its roles, as `connectToNode` provides them. Their calls fail with `NodeLost` once it has been stopped for a minute. */
+  readonly roles: Layer.Layer<NodeRoles, NodeLost>
 }
 
 /** What a test decides about a prover. `work`, `settling` and `flagging` are the sections of a node's configuration. */
@@ -51,8 +61,8 @@ export interface TestProverOptions<E = never> extends Pick<ProverConfig, "work" 
   /** How many proofs the modelled proof system makes at once. Default: 1. */
   readonly workers?: number
   /**
-   * A proof system in the place of the modelled one. It is built anew for each prover, and must wait for nothing but the
-   * `Clock`. L1 runs no verifier contract, and takes the proofs that the system's own `verify` accepts.
+   * A proof system in the place of the rollup's, such as a faster or a dishonest one. L1 still verifies with the
+   * rollup's. If the rollup was given none, L1 verifies with the first system that had the same `id` and `verifyingKeys`.
    */
   readonly proofSystem?: Layer.Layer<ProofSystem, E>
 }
@@ -62,9 +72,7 @@ const Decisions = Schema.Struct({
   workers: ProvingConfig.fields.workers,
   registered: defaulting(Schema.Boolean, true),
   provingTime: Schema.optional(Schema.Unknown),
-  proofSystem: Schema.optional(Schema.Unknown.check(
-    Schema.makeFilter((value) => Layer.isLayer(value) || "a layer, such as `Layer.effect(ProofSystem, …)`")
-  ))
+  proofSystem: SystemOption
 })
 
 const L1Decisions = Schema.Struct(Struct.pick(L1Config.fields, ["pollInterval", "confirmations"]))
@@ -88,41 +96,33 @@ const settingsOf = ({ config, models }: TestWorld, decisions: typeof Decisions.T
   }
 }
 
-const proofsOf = Effect.fnUntraced(function*<E>(
-  { mergeTime, terms }: TestWorld,
-  { proofSystem, provingTime = "10 seconds" }: TestProverOptions<E>,
-  workers: number
-): Effect.fn.Return<Pick<OperatorOptions, "proofs" | "programs" | "provider">, ConfigurationUnusable | E, Scope.Scope> {
-  if (proofSystem !== undefined) {
-    return provingWith(Context.get(yield* Layer.build(Layer.fresh(proofSystem)), ProofSystem))
-  }
-  const time = yield* durationOf("provingTime", provingTime)
-  return {
-    proofs: { capacity: workers, blockTime: () => time, maxLeaves: maxBlocksIn(terms), ...mergeTime && { mergeTime } },
-    // The model's circuits would need terabytes for a chain's batch.
-    programs: (model) => ({ ...model, memoryFor: () => 0 })
-  }
-})
-
-/** Starts and stops a node together with its connection to the other provers. Tells the states of its roles. */
+/** Starts and stops a node together with its connection to the other provers, and with what `serve` runs. Tells the states of its roles. */
 const makeSwitch = Effect.fnUntraced(function*(operator: Operator, signer: HintSigner) {
   const { join } = yield* MemoryNetwork
   const scope = yield* Effect.scope
   const roles = yield* SubscriptionRef.make<Supervisor["changes"]>(Stream.empty)
   let running: Scope.Closeable | undefined
-  const start = Effect.gen(function*() {
+  const start = Effect.fnUntraced(function*(serve: Effect.Effect<void, never, Scope.Scope>) {
     if (running !== undefined) return
     running = yield* Scope.fork(scope)
     const gossip = yield* Scope.provide(join(operator.name), running)
     yield* Scope.addFinalizer(running, operator.stop)
     yield* operator.start.pipe(Effect.provideService(ProofGossip, gossip), Effect.provideService(HintSigner, signer))
     yield* SubscriptionRef.set(roles, Option.getOrThrow(yield* operator.supervisor).changes)
+    yield* Scope.provide(serve, running)
   })
   const stop = Effect.gen(function*() {
     if (running !== undefined) yield* Scope.close(running, Exit.void)
     running = undefined
   })
   return { start, stop, changes: Stream.switchMap(SubscriptionRef.changes(roles), (changes) => changes) }
+})
+
+/** Connects as a tool does. The node has done all that a call sets going before the test goes on. */
+const connectInStep = Effect.fnUntraced(function*(inStep: Lockstep) {
+  // A transport within one process has no secret.
+  const line = yield* inStep(Effect.catchTag(openLine(usualPatience), "SecretRefused", Effect.die))
+  return rolesOver({ ...line, call: (call) => inStep(line.call(call)) })
 })
 
 /** Registers and starts a prover, which runs until the scope closes. Its key follows from its name. */
@@ -133,18 +133,26 @@ export const startProver = Effect.fnUntraced(
     const key = Redacted.make(keccak256(stringToHex(`lignum test prover ${name}`)))
     const signer = makeHintSigner({ chainId, stateUpdate: modelContracts.stateUpdate }, key)
     const account = signer.prover
-    const proofs = yield* proofsOf(world, options, decisions.workers)
-    const operator = yield* makeOperator({ name, account, ...proofs, ...settingsOf(world, decisions) })
+    const installed = yield* install(world, { ...options, name, workers: decisions.workers })
+    const operator = yield* makeOperator({
+      ...settingsOf(world, decisions),
+      name,
+      account,
+      programs: () => installed.system,
+      provider: (l1) => over(world.isL1Stopped, installed.named(l1))
+    })
     if (decisions.registered) yield* Effect.andThen(sendAs(account, { kind: "join" }), mine)
 
-    const { changes, start, stop } = yield* makeSwitch(operator, signer)
-    yield* start
+    const { changes, start: startWith, stop } = yield* makeSwitch(operator, signer)
     const ports = Context.add(Context.merge(operator.ports, operator.roles), Alarms, operator.alarms)
     const node = yield* NodeService.make({ account, chainId }, { changes }, () => Effect.void).pipe(
       Effect.provideContext(ports)
     )
     const views = yield* keepViews(Effect.succeed(Context.add(ports, NodeService, node)))
     const service = proverService(account, views, Effect.never)
+    const transport = Context.pick(RoleTransport)(ports)
+    const start = startWith(Effect.provideContext(servePublic(views), transport))
+    yield* start
     yield* service.status
 
     const asProver = (action: Effect.Effect<void>): Effect.Effect<void> => {
@@ -154,7 +162,9 @@ export const startProver = Effect.fnUntraced(
       if (roleNames.includes(role)) return asProver(operator.crash(role))
       return Effect.die(new RangeError(`a node has no role "${role}": name one of ${roleNames.join(", ")}`))
     }
-    const prover: TestProver = { ...service, start: asProver(start), stop: asProver(stop), crash }
+    const upgrade = Effect.all([stop, installed.upgrade, start], { discard: true })
+    const roles = Layer.effectContext(Effect.provideContext(connectInStep(inStep), transport))
+    const prover: TestProver = { ...service, start: asProver(start), stop: asProver(stop), upgrade: asProver(upgrade), crash, roles }
     return prover
   },
   (effect, { models }, inStep, name) => {

@@ -13,8 +13,10 @@ import { ConfigurationUnusable, decodeConfiguration } from "../../platform/confi
 import { ModelChain } from "../ModelChain.ts"
 import { type BlockContent, ModelLedger } from "../ModelLedger.ts"
 import { makeLockstep } from "./Lockstep.ts"
+import { SystemOption } from "./Releases.ts"
+import { faultsOf, type TestFaults } from "./TestFaults.ts"
 import { startProver, type TestProver, type TestProverOptions } from "./TestProver.ts"
-import { makeWorld, type TestRollupOptions } from "./TestWorld.ts"
+import { expecting, makeWorld, type TestRollupOptions } from "./TestWorld.ts"
 
 /** A state update that L1 has accepted. It settled the blocks after `from` up to `to`. */
 interface Update {
@@ -41,23 +43,7 @@ interface Turn {
  */
 type Credit = Readonly<Record<CreditKind | "total", bigint>>
 
-/**
- * A rollup in virtual time. Nothing happens until the test adjusts the clock. L1 makes a block every 12 seconds, and
- * gets the checkpoints that are due. The rollup makes blocks only when the test says so.
- *
- * @example
- * ```ts
- * it.effect("a prover settles four blocks", () =>
- *   Effect.gen(function*() {
- *     const rollup = yield* TestRollup
- *     yield* rollup.startProver("alice")
- *     yield* rollup.makeBlocks(4)
- *     yield* TestClock.adjust("5 minutes")
- *     assert.strictEqual(yield* rollup.tip, 4)
- *   }).pipe(Effect.provide(TestRollup.layer())))
- * ```
- */
-export class TestRollup extends Context.Service<TestRollup, {
+interface Controls extends TestFaults {
   /** Starts a node with an account of its own. It exchanges proofs with the others, and stops with the rollup. */
   readonly startProver: <E = never>(
     name: string,
@@ -80,9 +66,27 @@ export class TestRollup extends Context.Service<TestRollup, {
   readonly updates: Effect.Effect<ReadonlyArray<Update>>
   /** What L1 has credited to a prover, by the kind of work. */
   readonly creditOf: (prover: Pick<TestProver, "account">) => Effect.Effect<Credit>
-}>()("lignum/TestRollup") {
+}
+
+/**
+ * A rollup in virtual time. Nothing happens until the test adjusts the clock. L1 makes a block every 12 seconds, and
+ * gets the checkpoints that are due. The rollup makes blocks only when the test says so.
+ *
+ * @example
+ * ```ts
+ * it.effect("a prover settles four blocks", () =>
+ *   Effect.gen(function*() {
+ *     const rollup = yield* TestRollup
+ *     yield* rollup.startProver("alice")
+ *     yield* rollup.makeBlocks(4)
+ *     yield* TestClock.adjust("5 minutes")
+ *     assert.strictEqual(yield* rollup.tip, 4)
+ *   }).pipe(Effect.provide(TestRollup.layer())))
+ * ```
+ */
+export class TestRollup extends Context.Service<TestRollup, Controls>()("lignum/TestRollup") {
   /** A new rollup, without blocks and provers. Give each test its own. */
-  static readonly layer = (options: TestRollupOptions = {}): Layer.Layer<TestRollup, ConfigurationUnusable> => {
+  static readonly layer = <E = never>(options: TestRollupOptions<E> = {}): Layer.Layer<TestRollup, ConfigurationUnusable | E> => {
     return Layer.effect(TestRollup, make(options))
   }
 }
@@ -103,7 +107,8 @@ const creditIn = (events: ReadonlyArray<L1Event>, account: Address): Credit => {
 const Options = Schema.Struct({
   seed: Schema.optional(Schema.String),
   rollup: Schema.optional(Schema.Unknown),
-  mergeTime: Schema.optional(Schema.Unknown)
+  mergeTime: Schema.optional(Schema.Unknown),
+  proofSystem: SystemOption
 })
 
 const Content = Schema.Struct({
@@ -117,14 +122,9 @@ const Content = Schema.Struct({
 
 const Payee = Schema.Struct({ account: Address })
 
-/** A wrong argument is a mistake in the test. */
-const expecting = (isSound: boolean, message: string): Effect.Effect<void> => {
-  return isSound ? Effect.void : Effect.die(new RangeError(message))
-}
-
-const make = Effect.fnUntraced(function*(
-  options: TestRollupOptions
-): Effect.fn.Return<TestRollup["Service"], ConfigurationUnusable, Scope.Scope> {
+const make = Effect.fnUntraced(function*<E>(
+  options: TestRollupOptions<E>
+): Effect.fn.Return<TestRollup["Service"], ConfigurationUnusable | E, Scope.Scope> {
   const { seed = "lignum" } = yield* decodeConfiguration(Options, "the options of `TestRollup.layer`")(options)
   const inStep = yield* makeLockstep(seed)
   const world = yield* inStep(makeWorld(seed, options))
@@ -133,8 +133,10 @@ const make = Effect.fnUntraced(function*(
   const ledger = Context.get(world.models, ModelLedger)
   const events = Effect.map(chain.blocks, (blocks) => blocks.flatMap((block) => block.events))
   const names = new Set<string>()
+  const started = new Map<Address, string>()
 
   return {
+    ...faultsOf(world, inStep, started),
     startProver: Effect.fnUntraced(function*(name, given = {}) {
       yield* expecting(typeof name === "string" && name !== "", `give the prover a name, such as "alice"`)
       if (names.has(name)) {
@@ -143,7 +145,9 @@ const make = Effect.fnUntraced(function*(
       }
       names.add(name)
       const starting = Scope.provide(startProver(world, inStep, name, given), scope)
-      return yield* Effect.onError(starting, () => Effect.sync(() => names.delete(name)))
+      const prover = yield* Effect.onError(starting, () => Effect.sync(() => names.delete(name)))
+      started.set(prover.account, name)
+      return prover
     }),
     makeBlocks: Effect.fnUntraced(function*(count, content = {}) {
       const checked = yield* Effect.orDie(decodeConfiguration(Content, "the content of a block")(content))

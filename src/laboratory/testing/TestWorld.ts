@@ -2,7 +2,7 @@
  * The models of L1, the ledger and the network, set up as a `rollup.json` says.
  */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
-import { Context, Duration, Effect, Layer, Option, Schema, Struct } from "effect"
+import { Context, Duration, Effect, Layer, Option, Ref, Schema, Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { Header } from "../../domain/Block.ts"
@@ -11,6 +11,7 @@ import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { statedOrExpectedGas } from "../../domain/fees/ReceiptGas.ts"
 import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, documentOf, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import type { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
 import { defaultsBeside } from "../../rollup/config/Defaults.ts"
 import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/config/RollupTerms.ts"
@@ -20,9 +21,11 @@ import { layerNetwork, type MemoryNetwork } from "../MemoryGossip.ts"
 import type { ModelChain } from "../ModelChain.ts"
 import type { ModelLedger } from "../ModelLedger.ts"
 import { layer } from "../Simulation.ts"
+import { testSystem } from "./OwnProofs.ts"
+import { makeReleases, type Releases } from "./Releases.ts"
 
 /** What a test decides about its rollup. */
-export interface TestRollupOptions {
+export interface TestRollupOptions<E = never> {
   /** All randomness is drawn from it, so the same seed gives the same run. Default: "lignum". */
   readonly seed?: string
   /**
@@ -37,6 +40,12 @@ export interface TestRollupOptions {
    * that L1 pays for, as in a zkVM. Default: proofs are joined at no cost, as with Groth16.
    */
   readonly mergeTime?: Duration.Input
+  /**
+   * The rollup's proof system, in the place of the modelled one. L1 takes only the proofs that its `verify` accepts, and
+   * a prover without a system of its own proves with it. It is built anew for L1 and for each prover, and must wait for
+   * nothing but the `Clock`.
+   */
+  readonly proofSystem?: Layer.Layer<ProofSystem, E>
 }
 
 /** What all provers of a test share. */
@@ -46,10 +55,15 @@ export interface TestWorld {
   readonly config: RollupConfig
   readonly mergeTime: Duration.Duration | undefined
   readonly models: Context.Context<ModelChain | ModelLedger | LedgerSource | MemoryNetwork>
+  readonly releases: Releases
+  /** Whether no prover reaches L1. */
+  readonly isL1Stopped: Ref.Ref<boolean>
 }
 
-/** The model's L1 knows every test's proof system by this name. */
-export const testSystem = "groth16"
+/** A wrong argument is a mistake in the test. */
+export const expecting = (isSound: boolean, message: string): Effect.Effect<void> => {
+  return isSound ? Effect.void : Effect.die(new RangeError(message))
+}
 
 const usualFields = {
   blockGas: 1_000_000,
@@ -98,7 +112,7 @@ export const maxBlocksIn = ({ settling }: RollupTerms): number => {
 }
 
 /** Builds the models, which run until the scope closes. The ledger makes no block by itself. */
-export const makeWorld = Effect.fnUntraced(function*(seed: string, { mergeTime, rollup = {} }: TestRollupOptions) {
+export const makeWorld = Effect.fnUntraced(function*<E>(seed: string, { mergeTime, proofSystem, rollup = {} }: TestRollupOptions<E>) {
   const draft = yield* readDraft(rollup)
   const system = { ...builtInSystems[testSystem], maxBlocks: maxBlocksIn(draft.terms) }
   const terms = withExpectedRules(draft.terms, system)
@@ -123,6 +137,8 @@ export const makeWorld = Effect.fnUntraced(function*(seed: string, { mergeTime, 
   })
   const models = yield* Layer.build(Layer.merge(simulation, layerNetwork({ seed })))
   const merging = mergeTime === undefined ? undefined : yield* durationOf("mergeTime", mergeTime)
-  const world: TestWorld = { seed, terms, config, mergeTime: merging, models }
+  const releases = yield* makeReleases(proofSystem)
+  const isL1Stopped = yield* Ref.make(false)
+  const world: TestWorld = { seed, terms, config, mergeTime: merging, models, releases, isL1Stopped }
   return world
 })

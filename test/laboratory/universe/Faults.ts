@@ -7,14 +7,16 @@ import { Wei } from "../../../src/domain/Amount.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
+import { reorganise, upgradeKeys } from "../../../src/laboratory/Faults.ts"
 import { MemoryNetwork } from "../../../src/laboratory/MemoryGossip.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { sendAs } from "../../../src/laboratory/ModelConsensus.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
+import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import type { Node, Run } from "./Node.ts"
 import { parkUpdates } from "./ParkedUpdate.ts"
 import { endOf, type Fault, type FaultOf, faultsOf, hits, isActive, suffers } from "./Plan.ts"
-import { upgradeKeys } from "./Upgrade.ts"
+import { keysAfter } from "./Upgrade.ts"
 import { usualGasPrice, type World } from "./World.ts"
 
 export const sleepUntil = ({ journal }: Run, second: number): Effect.Effect<void> =>
@@ -65,15 +67,10 @@ const installKeys = Effect.fnUntraced(function*(run: Run, node: Node, fault: Fau
   yield* Effect.forEach(node.hosts, (host) => adjustProcess(run, node, host))
 })
 
-const reorganise = Effect.fnUntraced(function*({ plan }: Run, { at, depth, keptPercent }: FaultOf<"Reorg">) {
-  const chain = yield* ModelChain
-  // A ledger follows a revert only once it is final, and this one follows it at once.
-  const events = (yield* chain.blocks).slice(-depth).flatMap(({ events }) => events)
-  // A successor takes office here without a transaction, so no new block could repeat that.
-  if (events.some(({ _tag }) => _tag === "CheckpointsReverted" || _tag === "SuccessorInstalled")) return
+const reorganiseByChance = ({ plan }: Run, { at, depth, keptPercent }: FaultOf<"Reorg">) => {
   const random = seededRandom(plan.seed, "reorg", at)
-  yield* chain.reorg(depth, () => random.chance(keptPercent, 100))
-})
+  return reorganise(depth, () => random.chance(keptPercent, 100))
+}
 
 const askForClaim = ({ operator }: Node): Effect.Effect<void> => {
   return Effect.ignore(Effect.timeout(Context.get(operator.roles, RewardAuditor).claim(), "10 seconds"))
@@ -87,7 +84,7 @@ const strike = (run: Run, nodes: ReadonlyArray<Node>, fault: Fault): Effect.Effe
       return Effect.forEach(hit, (node) => node.crash(fault.role))
     case "KeyUpgrade":
       return Effect.andThen(
-        upgradeKeys(fault),
+        upgradeKeys(simulatedAccount(1_000 + fault.at), keysAfter(fault)),
         Effect.forEach(hit, (node) => installKeys(run, node, fault), { concurrency: "unbounded" })
       )
     case "ParkedUpdate":
@@ -95,7 +92,7 @@ const strike = (run: Run, nodes: ReadonlyArray<Node>, fault: Fault): Effect.Effe
     case "LedgerBreaks":
       return Effect.flatMap(ModelLedger, ({ breaks }) => Ref.set(breaks, 1))
     case "Reorg":
-      return reorganise(run, fault)
+      return reorganiseByChance(run, fault)
     case "MempoolLost":
       return Effect.flatMap(ModelChain, ({ forget }) => forget)
     case "WalletSends":

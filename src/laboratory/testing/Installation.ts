@@ -1,0 +1,57 @@
+/**
+ * The proof system that a test's prover has installed: the modelled one, the rollup's, or one of its own.
+ */
+import { type Duration, Effect, type Layer, Scope } from "effect"
+import type { L1 } from "../../chains/l1/L1.ts"
+import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import type { ProofSystem } from "../../proofs/ProofSystem.ts"
+import { layer as modelledLayer, modelProofSystems, modelVerifyingKeys } from "../ModelProofs.ts"
+import { judgedBy, type System, testSystem } from "./OwnProofs.ts"
+import { buildSystem, type Release } from "./Releases.ts"
+import { durationOf, maxBlocksIn, type TestWorld } from "./TestWorld.ts"
+
+export interface Installation {
+  /** Always the same object, because a simulated node keeps its ports through a restart. */
+  readonly system: System
+  /** Makes L1 know the system by its name. */
+  readonly named: (l1: L1["Service"]) => L1["Service"]
+  /** Installs the rollup's newest release. The node must be stopped. */
+  readonly upgrade: Effect.Effect<void>
+}
+
+interface Choices<E> {
+  readonly name: string
+  readonly workers: number
+  readonly provingTime?: Duration.Input | undefined
+  readonly proofSystem?: Layer.Layer<ProofSystem, E> | undefined
+}
+
+/** Installs the prover's own system if it has one, with the keys that L1 takes now. */
+export const install = Effect.fnUntraced(function*<E>(
+  { mergeTime, releases, terms }: TestWorld,
+  { name, proofSystem, provingTime = "10 seconds", workers }: Choices<E>
+): Effect.fn.Return<Installation, ConfigurationUnusable | E, Scope.Scope> {
+  const scope = yield* Effect.scope
+  const time = yield* durationOf("provingTime", provingTime)
+  const own = proofSystem && (yield* buildSystem(proofSystem))
+  const machines = { seed: name, capacity: workers, blockTime: () => time, maxLeaves: maxBlocksIn(terms) }
+
+  const modelled = (keys: string): Effect.Effect<System, never, Scope.Scope> => {
+    const model = buildSystem(modelledLayer({ ...machines, keysOf: () => keys, ...mergeTime && { mergeTime } }))
+    // The model's circuits would need terabytes for a chain's batch.
+    return Effect.map(model, (system) => ({ ...system, memoryFor: () => 0 }))
+  }
+  const systemOf = Effect.fnUntraced(function*({ keys, proofSystem, verifierOf }: Release, preferred: System | undefined) {
+    const program = preferred ?? (proofSystem && (yield* buildSystem(proofSystem))) ?? own
+    const system = program === undefined ? yield* modelled(keys) : judgedBy(verifierOf(program), keys, program)
+    return { ...system, verifyingKeys: modelVerifyingKeys(testSystem, keys) }
+  })
+
+  const system: System = yield* systemOf(yield* releases.newest, own)
+  const upgrade = Effect.gen(function*() {
+    const next = yield* Scope.provide(systemOf(yield* releases.newest, undefined), scope)
+    for (const member of Object.keys(system)) Reflect.deleteProperty(system, member)
+    Object.assign(system, next)
+  })
+  return { system, upgrade, named: (l1) => ({ ...l1, proofSystems: { [system.id]: modelProofSystems[testSystem] } }) }
+})
