@@ -17,7 +17,7 @@ import { blockInput } from "../../src/proofs/circom/CircuitInputs.ts"
 import * as HonkProver from "../../src/proofs/honk/HonkProver.ts"
 import { counterBlocks, counterRules } from "../proofs/counter.ts"
 import { alice } from "../proofs/fixture.ts"
-import { libraryPrograms, packClone, strictly } from "./install/user.ts"
+import { libraryPrograms, packClone, strictly, strictlyInPlace } from "./install/user.ts"
 
 const manifest = JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")) as Record<string, Readonly<Record<string, string>>>
 
@@ -118,14 +118,14 @@ console.log(header, typeof entry2.runNode, typeof entry3.serveLedger)
   })
 
   it("runs the programs of docs/start/library.md, and the example of tests", () => {
-    const [node, test] = libraryPrograms(installed)
+    const [node, tool, start, test] = libraryPrograms(installed)
     const example = readFileSync(join(installed, "examples", "testing", "setting.test.ts"), "utf8")
-    const files = { "prover.mts": node, "manual.test.mts": test, "setting.test.mts": example }
+    const files = { "prover.mts": node, "follow.mts": tool, "start.mts": start, "manual.test.mts": test, "setting.test.mts": example }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
     // The test above has checked the declarations.
-    assert.deepInclude(run("tsc", ...strictly, "--noEmit", "--skipLibCheck", ...Object.keys(files)), { status: 0, stdout: "" })
+    assert.deepInclude(run("tsc", ...strictlyInPlace, "--skipLibCheck", ...Object.keys(files)), { status: 0, stdout: "" })
     // All six tests run from the sources, and `install/embed.long.test.ts` runs them from the package.
-    const tests = run("vitest", "run", "--no-isolate", "--maxWorkers=1", "--no-color", "-t", "first to L1|gas")
+    const tests = run("vitest", "run", "--no-isolate", "--maxWorkers=1", "--no-color", "-t", "first to L1|partition heals")
     assert.match(tests.stdout, /Tests +2 passed/, tests.stderr)
     const alone = run("node", "prover.mts")
     assert.deepStrictEqual([alone.status, alone.stderr.includes("join.json: the file does not exist")], [2, true], alone.stderr)

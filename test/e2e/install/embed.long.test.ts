@@ -1,18 +1,19 @@
 // @module-tag realtime
-/** A project that has installed the tarball embeds nodes, and tests them. */
+/** A project that has installed the tarball embeds nodes, follows them, and tests them. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, beforeAll, it } from "@effect/vitest"
-import { Effect, Redacted } from "effect"
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { Effect, Fiber, Redacted, Stream } from "effect"
+import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import manifest from "../../../package.json" with { type: "json" }
 import { operatorAccount } from "../../../src/devnet/Chain.ts"
 import { startDevnet } from "../../../src/devnet/Devnet.ts"
-import { defaultDevnet } from "../../../src/devnet/DevnetConfig.ts"
+import { defaultDevnet, defaultPolicy } from "../../../src/devnet/DevnetConfig.ts"
 import { joinFile } from "../../../src/devnet/Joining.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
-import { libraryPrograms, packClone, shellIn, strictly } from "./user.ts"
+import { until } from "../../support/until.ts"
+import { libraryPrograms, packClone, shellIn, strictly, strictlyInPlace } from "./user.ts"
 
 const folder = mkdtempSync(join(tmpdir(), "lignum-embed-"))
 const project = join(folder, "project")
@@ -29,7 +30,7 @@ beforeAll(async () => {
 it("the example passes, and a strict compiler finds no error in any declaration", async () => {
   await shell.run(`cp node_modules/lignum/examples/testing/setting.test.ts .
     npx tsc ${strictly.join(" ")} --noEmit setting.test.ts`)
-  const { stderr, stdout } = await shell.attempt("npx vitest run --no-color")
+  const { stderr, stdout } = await shell.attempt("npx vitest run --no-color setting")
   assert.match(stdout, /Tests +6 passed \(6\)/, stderr)
 })
 
@@ -75,3 +76,42 @@ it.live("two nodes in one process settle a devnet's blocks, and the process ends
     assert.strictEqual(code, 0, stderr)
     assert.match(stdout, /0x\w{40} has earned [1-9]\d* wei/)
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+
+it.live("the manual's tool follows a cluster through a failover, then an embedded node, and a prover in virtual time", () =>
+  Effect.gen(function*() {
+    const [, tool, start, test] = libraryPrograms()
+    const embedded = start.replace("connectToNode,", "Prover,").replace("followTo(24)", "followTo(28)").replace(
+      /connectToNode\(.*?\)/,
+      `Prover.layer({ join: "devnet/join.json", data: "data-tool", l1: { keyFile: "tool.key" }, api: { port: 0 } })`
+    )
+    const files = { "follow.mts": tool, "start.mts": start, "embedded.mts": embedded, "manual.test.mts": test }
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
+    writeFileSync(join(project, "tool.key"), Redacted.value(operatorAccount(1).privateKey), { mode: 0o600 })
+    const run = (commands) => Effect.promise(() => shell.run(commands))
+    yield* run(`npx tsc ${strictlyInPlace.join(" ")} ${Object.keys(files).join(" ")} && npx vitest run manual`)
+
+    // Postgres runs as another user than root.
+    chmodSync(folder, 0o711)
+    const devnet = yield* startDevnet({ ...defaultDevnet, operators: [defaultPolicy], hosts: 2, data: join(project, "devnet") })
+    const [{ hosts, shared }] = devnet.operators
+    const holderOf = (role) => Effect.flatMap(Stream.runHead(Stream.filter(shared.holder(role), Boolean)), Effect.fromOption)
+    const settled = () => Number(readFileSync(join(project, "log"), "utf8").match(/(?<=settled )\d+/g)?.at(-1) ?? 0)
+    const following = yield* Effect.forkChild(run("node start.mts > log"))
+
+    // Each kill takes the host that serves the tool, or the one with the settler. The devnet starts it again.
+    for (const role of ["node", "settler"]) {
+      const before = yield* until("the tool runs", settled, { holds: () => true })
+      yield* until("the tool sees an update", settled, { holds: (block) => block > before })
+      const { host } = yield* holderOf(role)
+      yield* Effect.scoped(Effect.gen(function*() {
+        yield* hosts.find(({ name }) => name.endsWith(host)).takeDown("SIGKILL")
+        yield* until(`another host has the ${role}`, holderOf(role), { holds: (holder) => holder.host !== host })
+      }))
+    }
+    assert.isBelow(settled(), 24)
+    yield* Fiber.join(following)
+    assert.isAtLeast(settled(), 24)
+
+    yield* run("node embedded.mts > log")
+    assert.isAtLeast(settled(), 28)
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)), { tags: ["postgres"] })

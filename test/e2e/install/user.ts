@@ -127,9 +127,12 @@ export const expectSoundReport = (last) => {
   return report.updates
 }
 
-/** The programs of the manual's page about the library: a node, a test, and a reader of L1. */
+/** The programs of the manual's page about the library: a node, a tool, its start, a test, and a reader of L1. */
 export const libraryPrograms = (root = packageRoot): ReadonlyArray<string> =>
   Array.from(readFileSync(join(root, "docs/start/library.md"), "utf8").matchAll(/```ts\n([^]*?)```/g), ([, text]) => text)
 
 /** The compiler's options in a strict project. */
 export const strictly = ["--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"]
+
+/** The same for the manual's programs, which Node runs as they are. */
+export const strictlyInPlace = [...strictly, "--noEmit", "--allowImportingTsExtensions"]
