@@ -82,6 +82,7 @@ const unusual = Effect.gen(function*() {
     },
     settling: unusualSettling,
     flagging: { provingCost: "37", minMargin: "41", flagAfter: "43 seconds" },
+    buying: { dailyBudget: "101", atLoss: true },
     quotePort: quotes,
     api: { host: "localhost", port: api, hostNames: ["prover.example"] },
     telemetry: { otlp: url("traces") }
