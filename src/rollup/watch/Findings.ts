@@ -98,7 +98,7 @@ const headlinesOf = ({ l1: { time }, progress, settling: { deadlines }, successo
   PayerRunningOut: "the paying account is running out",
   FeesUnpaid: "provers are not paid in full",
   ...deadlines && {
-    TurnsNear: `nothing settled for ${spanText(time - deadlines.idleSince)}`,
+    TurnsNear: `L1 has waited ${spanText(time - deadlines.idleSince)} for an update`,
     EarlyRevert: "the governor has announced a revert",
     RevertNear: `a revert is possible ${deadlines.revertAt > time ? `in ${spanText(deadlines.revertAt - time)}` : "now"}`
   }

@@ -12,8 +12,8 @@ const successor = { contract: alice, dueAt: start, expiresAt: start + hour }
 
 it.for([
   [{ after: 2.5 * hour - 1 }, [], "all is well"],
-  [{ after: 2.5 * hour }, ["TurnsNear"], "nothing settled for 2 h 30 min"],
-  [{ after: 14.5 * hour - 1 }, ["TurnsNear"], "nothing settled for 14 h 29 min"],
+  [{ after: 2.5 * hour }, ["TurnsNear"], "L1 has waited 2 h 30 min for an update"],
+  [{ after: 14.5 * hour - 1 }, ["TurnsNear"], "L1 has waited 14 h 29 min for an update"],
   [{ after: 14.5 * hour }, ["TurnsNear", "RevertNear"], "a revert is possible in 10 h"],
   [{ after: 40 * hour }, ["TurnsNear", "RevertNear"], "a revert is possible in 30 min"],
   [{ after: 40 * hour, revertDueAt: start + 39 * hour }, ["TurnsNear", "RevertNear"], "a revert is possible now"],
@@ -21,7 +21,7 @@ it.for([
   [{ after: 40 * hour, tip: 8, idleSince: 0 }, [], "all is well"],
   [{ after: 40 * hour, hasVerifier: false, idleSince: 0 }, ["VerifiersOff"], "settling is switched off"],
   [{ ...inSeconds, after: 4_000 }, [], "all is well"],
-  [{ ...inSeconds, after: 5_000 }, ["TurnsNear"], "nothing settled for 5 s"],
+  [{ ...inSeconds, after: 5_000 }, ["TurnsNear"], "L1 has waited 5 s for an update"],
   [{ ...inSeconds, after: 20_000 }, ["TurnsNear", "RevertNear"], "a revert is possible in 12 s"],
   [{ after: hour / 4, head: { number: 8, registeredAt: start } }, [], "all is well"],
   [{ after: hour / 3, head: { number: 8, registeredAt: start } }, ["CheckpointsStalled"], "no new checkpoints"],

@@ -6,7 +6,7 @@ import { listenHttp } from "../../../src/platform/net/HttpListener.ts"
 import { withWait } from "../../../src/rollup/watch/WaitHistory.ts"
 import { watchRoutes } from "../../../src/rollup/watch/WatchRoutes.ts"
 import { startChromium } from "../../support/Chromium.ts"
-import { complaintsOf, violationsOn } from "../../prover/api/page/Complaints.ts"
+import { brokenWordsAtAnyWidth, complaintsOf, violationsOn } from "../../prover/api/page/Complaints.ts"
 import { hour, statusOf } from "./readings.ts"
 
 let browser
@@ -45,6 +45,14 @@ it.for([[1_280, "light"], [340, "dark"]])("is accessible and fits, %i px wide an
   expect((await page.locator(".clock ol").boundingBox()).height).toBeLessThan(50)
   expect(complaints).toEqual([])
   expect(await violationsOn(page)).toEqual([])
+  expect(await brokenWordsAtAnyWidth(page)).toEqual([])
+})
+
+it("does not pass off the wait since a checkpoint as the time since the last update", async () => {
+  const { page, says } = await open(() => statusOf({ after: 4_000 }))
+  await says("All is well")
+  expect(await page.locator(".summary").innerText()).toContain("(5 h ago)")
+  expect(await page.locator(".clock b").innerText()).toBe("L1 has waited 4 s for the next update.")
 })
 
 it("says what is unknown, when L1 is gone, and when its program is", async () => {

@@ -70,8 +70,8 @@ export const IdleClock = ({ l1: { time }, settling: { deadlines } }: Summary): V
   return (
     <figure class="clock">
       <figcaption>
-        <b>{deadlines === null ? "No deadline is running." : `${spanText(time - idleSince)} without an update.`}</b>{" "}
-        <span class="note">Each update restarts this clock.</span>
+        <b>{deadlines === null ? "No deadline is running." : `L1 has waited ${spanText(time - idleSince)} for the next update.`}</b>{" "}
+        <span class="note">This clock runs only while a checkpoint waits, and each update restarts it.</span>
       </figcaption>
       <ol>
         {stages.map(({ from, level, name, to }) => (

@@ -20,3 +20,30 @@ export const violationsOn = async (page: Page): Promise<ReadonlyArray<string>> =
     return (await run()).violations.map(({ help, nodes }) => `${help}: ${nodes.map(({ html }) => html).join(" ")}`)
   })
 }
+
+/** The words and numbers that the page breaks across lines. Only those that may be wider than a phone are allowed to. */
+const brokenWordsOn = (page: Page): Promise<ReadonlyArray<string>> =>
+  page.evaluate(() => {
+    const broken: Array<string> = []
+    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+    for (let text = texts.nextNode(); text !== null; text = texts.nextNode()) {
+      const short = text.textContent!.replace(/\S{25,}/g, (long) => " ".repeat(long.length))
+      for (const { 0: word, index } of short.matchAll(/\w+([.,:]\d+)*/g)) {
+        const range = new Range()
+        range.setStart(text, index)
+        range.setEnd(text, index + word.length)
+        if (new Set([...range.getClientRects()].map(({ top }) => Math.round(top))).size > 1) broken.push(word)
+      }
+    }
+    return broken
+  })
+
+/** The same at the widths from a small phone to a desktop. */
+export const brokenWordsAtAnyWidth = async (page: Page): Promise<ReadonlyArray<string>> => {
+  const broken: Array<string> = []
+  for (const width of [320, 390, 640, 800, 1_280]) {
+    await page.setViewportSize({ width, height: 900 })
+    broken.push(...(await brokenWordsOn(page)).map((word) => `${word} at ${width} px`))
+  }
+  return broken
+}

@@ -3,7 +3,7 @@
 import type { Browser, BrowserContextOptions, Page } from "playwright-core"
 import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from "vitest"
 import { startChromium } from "../../../support/Chromium.ts"
-import { complaintsOf, violationsOn } from "./Complaints.ts"
+import { brokenWordsAtAnyWidth, complaintsOf, violationsOn } from "./Complaints.ts"
 import { type Change, ModelRollup } from "./ModelRollup.ts"
 import { panel } from "./panel.ts"
 import { type ModelServer, serveModel } from "./serveModel.ts"
@@ -196,6 +196,16 @@ describe("the page", () => {
     assert.isAbove(await days.locator(".loss").count(), 0)
     await days.locator("g").first().hover()
     await days.getByText(/\d.*: not counted$/).waitFor()
+  })
+
+  it("breaks no word at any width, and its axes run from the past to now", async () => {
+    const model = grown({ merges: true })
+    withAlarm(model)
+    withoutLedger(model)
+    const { page } = await open(model)
+    expect.soft(await brokenWordsAtAnyWidth(page)).toEqual([])
+    expect.soft(await panel(page, "Profit by hour").innerText()).toMatch(/\w{3} \d\d:00 UTC: [^]*24 h ago\s+now$/)
+    expect.soft(await panel(page, "Profit by day").innerText()).toMatch(/UTC: [^]*30 days ago[^]*now$/)
   })
 
   it("numbers blocks that have a checkpoint, and breaks no name of a job, on a phone", async () => {

@@ -13,7 +13,7 @@ const marks = [
     </>
   ],
   [
-    "proven, ready to settle",
+    "in the heaviest tree, ready to settle",
     <>
       <path d="M10 20V8" stroke-width="3" />
       <circle cx="10" cy="6" r="5" class="full" />

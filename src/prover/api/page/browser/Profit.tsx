@@ -60,9 +60,16 @@ const Sums = ({ profit }: { readonly profit: Profit }): VNode => (
   </Panel>
 )
 
+/** An axis names its ends by their distance from now, because a time of day comes again each day. */
 const scales = {
-  hours: { title: "Profit by hour", length: 3_600_000, count: 24, label: { timeStyle: "short", hourCycle: "h23" } },
-  days: { title: "Profit by day", length: 86_400_000, count: 30, label: { day: "numeric", month: "short" } }
+  hours: {
+    title: "Profit by hour",
+    length: 3_600_000,
+    count: 24,
+    unit: "h",
+    label: { weekday: "short", hour: "2-digit", minute: "2-digit", hourCycle: "h23" }
+  },
+  days: { title: "Profit by day", length: 86_400_000, count: 30, unit: "days", label: { day: "numeric", month: "short" } }
 } as const
 
 interface HistoryProps {
@@ -84,7 +91,7 @@ const barsOf = ({ by, profit }: HistoryProps): ReadonlyArray<Bar> => {
     const start = (newest - count + 1 + index) * length
     const period = profit[by].find((each) => each.start === start)
     const quiet = start + length > profit.since ? 0n : undefined
-    return { label: format.format(start), wei: period ? BigInt(period.credited) - BigInt(period.gas) - BigInt(period.proofs ?? 0) : quiet }
+    return { label: `${format.format(start)} UTC`, wei: period ? BigInt(period.credited) - BigInt(period.gas) - BigInt(period.proofs ?? 0) : quiet }
   })
 }
 
@@ -100,12 +107,10 @@ const History = (props: HistoryProps): VNode => {
   const outline = (x: number): string => `M${x + 0.15} ${yOf(0)}h.7V${yOf(sizes[x]!)}h-.7z`
   return (
     <Panel title={scales[props.by].title}>
-      <p class="ends">
-        <span>{describe(bars.at(picked.value)!)}</span>
-        <span class="note">
-          <Ether wei={sum(bars.map(({ wei = 0n }) => wei))} /> in all
-        </span>
+      <p class="note">
+        <Ether wei={sum(bars.map(({ wei = 0n }) => wei))} /> in all
       </p>
+      <p class="ends">{describe(bars.at(picked.value)!)}</p>
       <svg
         class="bars"
         viewBox={`0 0 ${bars.length} 100`}
@@ -121,9 +126,9 @@ const History = (props: HistoryProps): VNode => {
         ))}
       </svg>
       <p class="ends note">
-        <span>{bars[0]!.label}</span>
+        <span>{bars.length} {scales[props.by].unit} ago</span>
         {known.length < bars.length && <span>shaded: not counted</span>}
-        <span>{bars.at(-1)!.label} UTC</span>
+        <span>now</span>
       </p>
     </Panel>
   )
