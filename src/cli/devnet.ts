@@ -1,7 +1,7 @@
 /**
  * `lignum devnet`: runs a rollup on this machine until it is stopped.
  */
-import { Duration, Effect, Equal, Option, Record, Schema } from "effect"
+import { Duration, Effect, Equal, Option, Record, Schema, Struct } from "effect"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import { Command, Flag } from "effect/cli"
 import { flushCompileCache } from "node:module"
@@ -28,6 +28,10 @@ const whole = (name: string, description: string, fallback: number, maximum: num
 const { ledger: defaults } = defaultDevnet
 
 const flags = {
+  tour: Flag.Boolean("tour").pipe(
+    Flag.withDescription("Play the design's five ideas with mock proofs, and check each outcome on L1"),
+    Flag.withDefault(false)
+  ),
   source: Shared.source.pipe(
     Flag.withDescription("Rehearse your own chain: URL of its node, or command:PROGRAM"),
     Flag.optional
@@ -127,6 +131,10 @@ const flags = {
     Flag.withDescription(`groth16, or ultrahonk, which merges proofs; repeatable (default ${defaultDevnet.proofSystems[0]})`),
     Flag.atLeast(0)
   ),
+  mockProofs: Flag.Boolean("mock-proofs").pipe(
+    Flag.withDescription("Use mock proofs, which merge and take a second, but prove nothing"),
+    Flag.withDefault(false)
+  ),
   developmentCrs: Flag.Boolean("development-crs").pipe(
     Flag.withDescription("For ultrahonk: use a setup that anyone can forge proofs under"),
     Flag.withDefault(false)
@@ -159,8 +167,34 @@ const paymentFlags = (given: DevnetFlags): Readonly<Record<string, boolean>> => 
   "rpc-port": Option.isSome(given.rpcPort),
   "proving-cost": Option.isSome(given.provingCost),
   "proof-system": given.proofSystems.length > 0,
+  "mock-proofs": given.mockProofs,
   "development-crs": given.developmentCrs,
   "prover-command": Option.isSome(given.proverCommand)
+})
+
+/** Fails if any of these flags was given. */
+const refuse = (given: Readonly<Record<string, boolean>>, reason: string): Effect.Effect<void, ConfigurationUnusable> => {
+  const [unfit] = Record.keys(Record.filter(given, Boolean))
+  return unfit === undefined ? Effect.void : Effect.fail(new ConfigurationUnusable({ path: `--${unfit}`, reason }))
+}
+
+const refuseConflicts = Effect.fnUntraced(function*(given: DevnetFlags): Effect.fn.Return<void, ConfigurationUnusable> {
+  const keys = given.keys !== defaultDevnet.keys
+  if (given.tour) {
+    const others = {
+      "keys": keys,
+      "source": Option.isSome(given.source),
+      "operators": given.operators !== undefined,
+      "validators": given.validators !== defaults.validators,
+      "until-updates": Option.isSome(given.untilUpdates)
+    }
+    const reason = "it does not go with --tour, which sets up its own rollup. Leave one of them out"
+    yield* refuse({ ...paymentFlags(given), ...others, "mock-proofs": false }, reason)
+  }
+  if (given.mockProofs) {
+    const others = { ...Struct.pick(paymentFlags(given), ["proof-system", "prover-command", "scenario"]), keys }
+    yield* refuse(others, "it does not go with --mock-proofs, because it chooses other proofs. Leave one of them out")
+  }
 })
 
 /** Node saves compiled code only at its exit, so each process that this one starts would compile the same code again. */
@@ -168,11 +202,7 @@ const loadForAll = <A>(load: () => Promise<A>): Effect.Effect<A> => Effect.tap(E
 
 const rehearseChain = Effect.fnUntraced(function*(source: string, given: DevnetFlags) {
   const folder = Option.getOrElse(given.data, () => "rehearsal")
-  const [unfit] = Record.keys(Record.filter(paymentFlags(given), Boolean))
-  if (unfit !== undefined) {
-    const reason = `it does not go with --source. Leave it out, and edit the files that the first run writes into ${folder}`
-    return yield* new ConfigurationUnusable({ path: `--${unfit}`, reason })
-  }
+  yield* refuse(paymentFlags(given), `it does not go with --source. Leave it out, and edit the files that the first run writes into ${folder}`)
   const { json, l1Port, operators: provers = 2, validators } = given
   const keys = given.keys === defaultDevnet.keys ? undefined : given.keys
   const untilUpdates = Option.getOrUndefined(given.untilUpdates)
@@ -188,6 +218,7 @@ export const devnet = Command.make(
   flags,
   Effect.fnUntraced(function*(given) {
     yield* warnOfVariables("devnet", [])
+    yield* refuseConflicts(given)
     const systems = given.proofSystems.length > 0 ? given.proofSystems : defaultDevnet.proofSystems
     if (systems.includes("groth16")) yield* readKeyFolder(given.keys)
     if (Option.isSome(given.source)) return yield* rehearseChain(given.source.value, given)
@@ -195,7 +226,7 @@ export const devnet = Command.make(
       const reason = "it is for your own chain: add --source, or leave it out"
       return yield* new ConfigurationUnusable({ path: "--finality", reason })
     }
-    if (!given.json) toStderr("starting a rollup, its L1 and its provers on this machine")
+    if (!given.json && !given.tour) toStderr("starting a rollup, its L1 and its provers on this machine")
     // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
     const { runDevnet } = yield* loadForAll(() => import("./runDevnet.ts"))
     return yield* runDevnet(given)
@@ -203,6 +234,7 @@ export const devnet = Command.make(
 ).pipe(
   Command.withExamples([
     { command: "lignum devnet", description: "Prove and settle, live in the terminal" },
+    { command: "lignum devnet --tour", description: "See the whole design in five acts" },
     { command: "lignum devnet --source http://127.0.0.1:9545", description: "Settle your own chain; its files stay in ./rehearsal" },
     { command: "lignum devnet --until-updates 2 --json", description: "Stop after two updates and print what happened" },
     { command: "lignum devnet --operators 1", description: "Run a single prover operator on all cores" },

@@ -1,34 +1,32 @@
 /**
  * Runs a devnet with the given flags, shows its progress and prints a report at the end.
  */
-import { Console, Duration, Effect, Fiber, Option, Redacted, Runtime, Schema, Stream } from "effect"
+import { Clock, Duration, Effect, Fiber, Option, Redacted, Runtime, Schema, Scope, Stream } from "effect"
 import logUpdate from "log-update"
 import { requireFresh } from "../devnet/DataFolder.ts"
 import { startDevnet, untilUpdates } from "../devnet/Devnet.ts"
-import { defaultDevnet, defaultPolicy, type DevnetConfig, devnetParameters, healthyLag } from "../devnet/DevnetConfig.ts"
+import { defaultDevnet, defaultPolicy, type DevnetConfig, devnetParameters, healthyLag, mockProofTime } from "../devnet/DevnetConfig.ts"
 import { withMarket } from "../devnet/DevnetMarket.ts"
-import { forVisitor, showLines, showLive } from "../devnet/demo/Demo.ts"
+import { addToStory, forVisitor, showLive } from "../devnet/demo/Demo.ts"
 import { mayReadKeys } from "../devnet/demo/Keys.ts"
 import type { Told } from "../devnet/demo/LiveView.ts"
 import { reportLines } from "../devnet/demo/ReportLines.ts"
+import { openShow, type Show } from "../devnet/demo/Show.ts"
 import { welcomeLines, writeAccounts } from "../devnet/demo/Welcome.ts"
 import { KillStops } from "../devnet/OperatorProcess.ts"
-import { DevnetReport, isSound, makeReport } from "../devnet/Report.ts"
-import { playScenario } from "../devnet/scenarios/Scenario.ts"
+import { type DevnetReport, makeReport, type ScenarioReport } from "../devnet/Report.ts"
+import { playScenario, type Scenario } from "../devnet/scenarios/Scenario.ts"
+import { scenarioSummaries } from "../devnet/scenarios/summaries.ts"
+import { closingLines, inTourWidth, prefaceLines } from "../devnet/tour/TourLines.ts"
 import { DevnetLedgerConfig, ledgerWithBlocksOf, priceRuleFor } from "../devnet/ledger/DevnetLedgerConfig.ts"
+import { wrap } from "../platform/monitor/Terminal.ts"
 import type { DevnetFlags } from "./devnet.ts"
+import { printReport, requireOutcome } from "./devnetReport.ts"
 import { type LogLine, plainLine, toStderr, withLog } from "./log.ts"
-import { endAtSecondSignal, stoppable } from "./signals.ts"
+import { printLines } from "./output.ts"
+import { endAtSecondSignal, exitIfStopped, stoppable } from "./signals.ts"
 import type { Operator } from "../devnet/Operator.ts"
 import { mineEvery } from "../devnet/Chain.ts"
-
-/** An invariant is broken. The report names it. */
-class InvariantBroken extends Schema.TaggedError<InvariantBroken>()("InvariantBroken", { names: Schema.Array(Schema.String) }) {
-  override readonly [Runtime.errorExitCode] = 1
-  override get message() {
-    return `broken invariants: ${this.names.join(", ")}. This is a defect in lignum: please report it with the data folder.`
-  }
-}
 
 /** `--postgres` was given for a single host. */
 class HostsMissing extends Schema.TaggedError<HostsMissing>()("HostsMissing", {}) {
@@ -41,14 +39,6 @@ class HostsMissing extends Schema.TaggedError<HostsMissing>()("HostsMissing", {}
 class SetupMissing extends Schema.TaggedError<SetupMissing>()("SetupMissing", {}) {
   override get message() {
     return "--proof-system ultrahonk needs a setup: add --development-crs, which makes one in seconds"
-  }
-}
-
-/** The scenario's outcome was not seen in full. The report lists what was seen. */
-class ScenarioFailed extends Schema.TaggedError<ScenarioFailed>()("ScenarioFailed", { name: Schema.String, missing: Schema.String }) {
-  override readonly [Runtime.errorExitCode] = 1
-  override get message() {
-    return `scenario ${this.name} failed: it did not see ${this.missing}`
   }
 }
 
@@ -66,13 +56,16 @@ class ReportLate extends Schema.TaggedError<ReportLate>()("ReportLate", { within
 const isRunning = ({ hosts }: Operator): Effect.Effect<boolean> =>
   Effect.map(Effect.forEach(hosts, ({ isStopped }) => Stream.runHead(isStopped)), (all) => all.some(Option.contains(false)))
 
-const printReport = Effect.fnUntraced(function*(report: DevnetReport, provers: number, json: boolean) {
-  if (json) yield* Console.log(yield* Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(DevnetReport)))(report))
-  else yield* Console.log(reportLines(report, provers).join("\n"))
-  const broken = Object.entries(report.invariants).flatMap(([name, holds]) => (holds ? [] : [name]))
-  if (!isSound(report)) return yield* new InvariantBroken({ names: broken })
-  const { scenario } = report
-  if (scenario !== undefined && scenario.missing !== null) return yield* new ScenarioFailed({ name: scenario.name, missing: scenario.missing })
+const unfinished = ({ name }: Scenario): ScenarioReport => ({ name, seen: [], missing: "its end, because the devnet was stopped" })
+
+/** The scenario that the flags ask for, and what it shows. */
+const chooseScenario = Effect.fnUntraced(function*(
+  { scenario, tour }: DevnetFlags
+): Effect.fn.Return<{ readonly scenario?: Scenario; readonly summary?: string }> {
+  if (tour) return { scenario: (yield* Effect.promise(() => import("../devnet/tour/Tour.ts"))).makeTour() }
+  if (Option.isNone(scenario)) return {}
+  const { scenarios } = yield* Effect.promise(() => import("../devnet/scenarios/all.ts"))
+  return { scenario: scenarios[scenario.value], summary: `scenario ${scenario.value}: ${scenarioSummaries[scenario.value]}` }
 })
 
 /** Runs until the requested number of updates or the scenario's end, or until it is stopped. Prints the report at the end. */
@@ -110,11 +103,10 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
     rpcPort: Option.getOrUndefined(given.rpcPort),
     proofSystems,
     keys: given.keys,
+    mockProofTime: given.mockProofs ? mockProofTime : undefined,
     proverCommand: Option.getOrUndefined(given.proverCommand)
   }
-  const scenario = Option.isNone(given.scenario)
-    ? undefined
-    : (yield* Effect.promise(() => import("../devnet/scenarios/all.ts"))).scenarios[given.scenario.value]
+  const { scenario, summary } = yield* chooseScenario(given)
   if (scenario !== undefined) yield* requireFresh(asked.data, scenario.name)
   const live = !given.json && process.stdout.isTTY === true
   const hasKeys = live && scenario === undefined && mayReadKeys()
@@ -124,29 +116,47 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
   /** Set while the live view has the terminal. */
   let story: Array<Told> | undefined
   const write = (line: LogLine): void => {
-    if (story === undefined) toStderr(live ? line.message : plainLine(line))
-    else story.push({ weight: "usual", text: line.message, at: Date.parse(line.time) })
+    if (story === undefined) toStderr(live || given.tour ? line.message : plainLine(line))
+    else addToStory(story, { weight: "usual", text: line.message, at: Date.parse(line.time) })
   }
+  const tell: Show["tell"] = Effect.fnUntraced(function*(sentence) {
+    if (story !== undefined) addToStory(story, { ...sentence, at: yield* Clock.currentTimeMillis })
+    else if (!given.json) yield* given.tour ? printLines(inTourWidth(sentence.text)) : Effect.logInfo(sentence.text)
+  })
+  const linesOf = (report: DevnetReport): ReadonlyArray<string> | undefined => {
+    if (given.json) return undefined
+    if (given.tour) return closingLines(report.scenario!, live)
+    return reportLines(report, config.operators.length).flatMap((line) => live ? wrap(line, process.stdout.columns || 80) : line)
+  }
+  if (given.tour && !given.json) yield* printLines(prefaceLines)
   yield* endAtSecondSignal(130, () => (live ? logUpdate.persist : toStderr)("stopping: press Ctrl-C again to end at once, without a report"))
 
   const run = Effect.fnUntraced(function*(signalled: Effect.Effect<void>) {
     const running = yield* Effect.raceFirst(startDevnet(config), Effect.as(signalled, undefined))
-    // The devnet was stopped before it had started.
-    if (running === undefined) return undefined
+    if (running === undefined) {
+      // The devnet was stopped before it had started.
+      if (scenario !== undefined) yield* requireOutcome(unfinished(scenario))
+      return undefined
+    }
     yield* writeAccounts(running)
     if (hasKeys) yield* Effect.forkScoped(mineEvery(running.url, "12 seconds"))
-    if (!given.json) welcomeLines(running).forEach(toStderr)
-    if (!given.json && !live) yield* Effect.forkScoped(showLines(running))
+    if (!given.json && !given.tour) welcomeLines(running).forEach(toStderr)
     story = live ? [] : undefined
-    const view = yield* Effect.forkScoped(story === undefined ? Effect.never : showLive(running, story, hasKeys))
+    // With --json, only a scenario that needs the show opens it.
+    const show = yield* Effect.cached(Scope.provide(openShow(running, tell), yield* Effect.scope))
+    if (!given.json) yield* show
+    const view = yield* Effect.forkScoped(story === undefined ? Effect.never : showLive(running, yield* show, story, hasKeys))
+    if (summary !== undefined) yield* Effect.logInfo(summary)
     const stopped = Effect.raceFirst(signalled, Fiber.join(view))
     const played = scenario === undefined
       ? undefined
       : yield* Effect.raceAllFirst([
-        playScenario(scenario, running),
+        playScenario(scenario, running, show),
         running.run,
-        Effect.as(stopped, { name: scenario.name, seen: [], missing: "its end, because the devnet was stopped" })
+        Effect.as(stopped, unfinished(scenario))
       ])
+    // The tour has no report for people.
+    if (played !== undefined && given.tour && !given.json) yield* requireOutcome(played)
     // After a failed scenario the devnet stops at once. After a complete one it goes on only if `--until-updates` asks for more.
     if (played === undefined || played.missing === null) {
       const until = Option.match(given.untilUpdates, {
@@ -164,7 +174,8 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
     Effect.scoped(run(stopped)).pipe(
       withLog(given.json ? "Warn" : "Info", write),
       Effect.provideService(KillStops, hasKeys),
-      Effect.flatMap((report) => report === undefined ? Effect.void : printReport(report, config.operators.length, given.json))
+      Effect.flatMap((report) => report === undefined ? Effect.void : printReport(report, linesOf(report))),
+      Effect.tapErrorTag("ScenarioFailed", (failure) => exitIfStopped(stopped, failure))
     )
   )
 })

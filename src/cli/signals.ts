@@ -1,7 +1,7 @@
 /**
  * Handles the signals that tell a command to stop: SIGTERM and SIGINT (Ctrl-C).
  */
-import { Deferred, Duration, Effect, Fiber } from "effect"
+import { Deferred, Duration, Effect, Fiber, Option } from "effect"
 import { toStderr } from "./log.ts"
 
 /** npm forwards a signal that the terminal has already sent to every process. The copy arrives within milliseconds. */
@@ -44,4 +44,15 @@ export const stoppable = <A, E, R>(program: (stopped: Effect.Effect<void>) => Ef
     const stopped = yield* Deferred.make<void>()
     const fiber = yield* Effect.forkDetach(program(Deferred.await(stopped)))
     return yield* Effect.onInterrupt(Fiber.join(fiber), () => Effect.andThen(Deferred.succeed(stopped, undefined), Fiber.join(fiber)))
+  })
+
+/**
+ * Ends the process with the code 1 if a `stoppable` program was told to stop. Effect drops the failure of an interrupted
+ * fiber, so the command would end with 0. Call it after the clean-up.
+ */
+export const exitIfStopped = (stopped: Effect.Effect<void>, { message }: Error): Effect.Effect<void> =>
+  Effect.map(Effect.timeoutOption(stopped, "1 milli"), (signal) => {
+    if (Option.isNone(signal)) return
+    toStderr(`lignum: ${message}`)
+    process.exit(1)
   })

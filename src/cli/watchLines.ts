@@ -1,9 +1,7 @@
 /**
  * Shows a rollup in a terminal: the verdict, the alarms, and then the figures.
  */
-import { stripVTControlCharacters } from "node:util"
-import sliceAnsi from "slice-ansi"
-import { alarmLines, bold, dim, marked } from "../platform/monitor/Terminal.ts"
+import { alarmLines, bold, dim, marked, wrap } from "../platform/monitor/Terminal.ts"
 import { moneyFigures, progressText, proverCells, proverColumns, proversText, roleFigures, settlingFigures, wayOf } from "../rollup/watch/Figures.ts"
 import type { Status, Summary } from "../rollup/watch/Status.ts"
 import { moment, table } from "./output.ts"
@@ -32,15 +30,6 @@ const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
   const progress = isStale ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.` : progressText(rollup)
   const way = `Last blocks: ${wayOf(rollup).map(([step, height]) => `${step} ${height}`).join(" > ")}`
   return [...top, "", progress, way, "", ...figureLines(rollup), "", ...proverLines(rollup, chainId, columns)]
-}
-
-/** Breaks a line between words, and goes on below its last column. */
-const wrap = (line: string, columns: number): ReadonlyArray<string> => {
-  const plain = stripVTControlCharacters(line)
-  const indent = /^.* {2}/.exec(plain.slice(0, columns / 2))?.[0].length ?? 0
-  const end = plain.lastIndexOf(" ", columns)
-  if (plain.length <= columns || end <= indent) return [line]
-  return [sliceAnsi(line, 0, end), ...wrap(" ".repeat(indent) + sliceAnsi(line, end + 1), columns)]
 }
 
 export const watchLines = (status: Status, columns: number): ReadonlyArray<string> => {

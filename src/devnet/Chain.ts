@@ -1,7 +1,7 @@
 /**
  * The devnet's L1: anvil with the contracts. Every block is saved, so that the chain resumes after a restart.
  */
-import { Context, type Duration, Effect, Exit, FileSystem, Redacted, Schedule, Scope } from "effect"
+import { Context, Duration, Effect, Exit, FileSystem, Redacted, Schedule, Scope } from "effect"
 import { pbkdf2Sync } from "node:crypto"
 import { join } from "node:path"
 import { createTestClient, http, type LocalAccount, toHex } from "viem"
@@ -15,6 +15,7 @@ import { devnetGenesis } from "./ledger/DevnetLedgerConfig.ts"
 import { devnetValidatorRegistration } from "./ledger/Validators.ts"
 import { oneLine } from "../platform/errors/Failure.ts"
 import type { RollupContracts } from "../chains/l1/account/Registration.ts"
+import { type L1StepFailed, onL1Step } from "../chains/l1/account/AccountSteps.ts"
 import { type DevnetConfig, l1ChainId, maxOperators } from "./DevnetConfig.ts"
 import type { DevnetProofs } from "./DevnetProofs.ts"
 
@@ -82,6 +83,14 @@ export const mineEvery = (url: string, pause: Duration.Input): Effect.Effect<nev
   const mine = Effect.tryPromise(() => anvil.request({ method: "evm_mine", params: undefined }))
   return Effect.forever(Effect.delay(Effect.ignore(mine), pause))
 }
+
+/** Moves L1's clock forward, and makes a block with the new time. */
+export const moveClock = (url: string, by: Duration.Duration): Effect.Effect<void, L1StepFailed> =>
+  onL1Step("moving L1's clock", async () => {
+    const anvil = createTestClient({ mode: "anvil", transport: http(url) })
+    await anvil.increaseTime({ seconds: Duration.toSeconds(by) })
+    await anvil.mine({ blocks: 1 })
+  })
 
 /** Saves the running chain continuously until the scope closes. */
 const keepSaving = Effect.fnUntraced(function*({ folder, renew, url }: DevnetL1) {

@@ -2,7 +2,7 @@
  * Runs a whole rollup on one machine: L1, consensus, and one or more prover nodes, each in its own process. Only consensus is simulated.
  * Blocks, contracts, proofs, certificates and payments are real.
  */
-import { Context, Deferred, Effect, Layer, Stream } from "effect"
+import { Context, Deferred, Effect, FileSystem, Layer, Stream } from "effect"
 import { join } from "node:path"
 import type { CertificateDomain } from "../domain/Checkpoint.ts"
 import { hasFund, rulesOf } from "../domain/contracts/MarketRules.ts"
@@ -12,6 +12,7 @@ import { type Rollup, RollupView } from "../chains/l1/RollupView.ts"
 import { L1PollInterval } from "../chains/l1/view/Follower.ts"
 import { DevnetLedger } from "./ledger/DevnetLedger.ts"
 import { JoinFile, writeJoinFile } from "../chains/JoinFile.ts"
+import { readSystem } from "../proofs/KeyFolder.ts"
 import { supervise, type SupervisorOptions } from "../platform/process/Supervisor.ts"
 import * as ExternalProver from "../proofs/groth16/ExternalProver.ts"
 import { FeeController } from "../prover/roles/fees/FeeController.ts"
@@ -25,10 +26,11 @@ import { l1Accounts, operatorAccount, putContracts, startL1 } from "./Chain.ts"
 import { prepareProofs } from "./DevnetProofs.ts"
 import { openDataFolder, requireHosts } from "./DataFolder.ts"
 import { withDeployedParameters } from "./DeployedParameters.ts"
-import type { DevnetConfig, Pace } from "./DevnetConfig.ts"
+import type { DevnetConfig, OperatorPolicy, Pace } from "./DevnetConfig.ts"
 import { openDatabase } from "./Hosts.ts"
 import { commonSettings, joinFile } from "./Joining.ts"
 import { keepPorts, readPorts } from "./KeptPorts.ts"
+import { writeMockKeys } from "./MockKeys.ts"
 import { configureOperator, connectOperator, isSpread, tracesOf } from "./Operator.ts"
 import { announceRpcDoor, openRpcDoor } from "./RpcDoor.ts"
 
@@ -76,8 +78,10 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   yield* requireHosts(folder, tracesOf(folder), asked.hosts)
   const domain = yield* Deferred.make<CertificateDomain>()
   // Check first what the processes need, so that errors appear early.
-  yield* Effect.logInfo("loading the proving keys")
-  const proofs = yield* prepareProofs(asked)
+  const { mockProofTime } = asked
+  yield* Effect.logInfo(mockProofTime === undefined ? "loading the proving keys" : "the proofs are MOCKS, which prove nothing")
+  const keys = mockProofTime === undefined ? asked.keys : yield* writeMockKeys(join(folder, "mock-keys"), mockProofTime)
+  const proofs = yield* prepareProofs({ ...asked, keys })
   if (asked.proverCommand !== undefined) yield* ExternalProver.find(asked.proverCommand)
   const database = isSpread(asked, 0) ? yield* openDatabase(asked, folder) : undefined
   const operators = yield* Effect.forEach(asked.operators, (_, index) => connectOperator(asked, folder, index, index === 0 ? database?.url : undefined))
@@ -90,7 +94,8 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
     domain: Deferred.await(domain),
     signals,
     isProvable: proofs.isProvable,
-    skipsSlot: asked.fixedPace ? undefined : brake.skipsSlot,
+    skipsSlot: asked.gates?.skipsSlot ?? (asked.fixedPace ? undefined : brake.skipsSlot),
+    beforeSigning: asked.gates?.beforeSigning,
     ...(asked.tamper === undefined ? {} : { tamper: asked.tamper })
   }))
   const ports = yield* readPorts(folder, asked)
@@ -132,8 +137,11 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
     const answers = Stream.runHead(Context.get(operators[0]!.node, FeeController).changes())
     yield* Effect.forkScoped(Effect.andThen(answers, announceRpcDoor(door, folder)))
   }
+  const fs = yield* FileSystem.FileSystem
   return {
     config,
+    /** Whether the preferred proof system merges proofs. */
+    merges: (yield* readSystem(proofs.proving.keys[0])).merges,
     url,
     ledger,
     /** The address of each operator's page. */
@@ -143,6 +151,11 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
     /** The ledger, and the rollup's state on L1. */
     rollup: Context.merge(consensus, view),
     operators,
+    /** Changes an operator's settings from the next start of its process on. */
+    setPolicy: (index: number, policy: OperatorPolicy) =>
+      configureOperator({ ...config, operators: config.operators.with(index, policy) }, surroundings, index).pipe(
+        Effect.provideService(FileSystem.FileSystem, fs)
+      ),
     /** The database server of the first operator's hosts, if this process runs it. */
     postgres: database?.server,
     /** The states of the operators' processes. */

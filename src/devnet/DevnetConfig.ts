@@ -1,7 +1,7 @@
 /**
  * The configuration of a devnet. The defaults suit a machine with two cores.
  */
-import { Duration, type Redacted, Schema } from "effect"
+import { Duration, type Effect, type Redacted, Schema } from "effect"
 import { ProverPrice, Wei } from "../domain/Amount.ts"
 import type { Header } from "../domain/Block.ts"
 import { defaultParameters, ProtocolParameters, scaleTime } from "../domain/contracts/ProtocolParameters.ts"
@@ -20,10 +20,20 @@ export interface OperatorPolicy {
   readonly reservationPrice: ProverPrice
   /** Its cost of proving, in wei per prover gas. It flags on L1 when prices do not cover it (FM-3). Undefined: it never flags. */
   readonly provingCost: bigint | undefined
+  /** The least that a price must leave it beyond that cost, in wei per prover gas. */
+  readonly minMargin: bigint
   /** How long prices must have been too low before it flags. */
   readonly flagAfter: Duration.Duration
   /** In wei per gas. */
   readonly highestTip: bigint
+}
+
+/** Decides when consensus goes on. */
+export interface LedgerGates {
+  /** Whether a slot stays empty, by the number of the newest block. */
+  readonly skipsSlot: (newest: number) => Effect.Effect<boolean>
+  /** The validators wait for this before they sign a checkpoint. */
+  readonly beforeSigning: Effect.Effect<void>
 }
 
 export interface DevnetConfig {
@@ -56,10 +66,14 @@ export interface DevnetConfig {
   readonly proofSystems: readonly [DevnetProofSystem, ...ReadonlyArray<DevnetProofSystem>]
   /** Folder of the Groth16 keys, or of a prover's command that takes their place. */
   readonly keys: string
+  /** If it is set, MOCK proofs that merge replace those of `keys`, and each takes so long. */
+  readonly mockProofTime?: Duration.Duration | undefined
   /** External prover with rapidsnark's command line. */
   readonly proverCommand: string | undefined
   /** Changes a block's header before consensus hashes it. Scenarios use it to make blocks that cannot be proven. */
   readonly tamper?: (header: Header) => Header
+  /** Replaces the usual pace of blocks and checkpoints. */
+  readonly gates?: LedgerGates
 }
 
 export const devnetProofSystems = ["groth16", "ultrahonk"] as const
@@ -74,7 +88,7 @@ export const maxOperators = 8
 /** The most hosts of one operator. */
 export const maxHosts = 16
 
-/** How much faster the protocol's clock runs on the devnet: five idle hours become 30 seconds. */
+/** How much faster the protocol's clock runs on the devnet, unless its blocks need longer: see `devnetParameters`. */
 const timeScale = 600
 
 /** The rate at which blocks are made and settled. */
@@ -113,6 +127,12 @@ export const devnetParameters = (pace: Pace): ProtocolParameters => {
 /** The most blocks that one update of the devnet covers. */
 export const maxBlocksPerUpdate = 16
 
+/** Long enough to watch a mock proof. */
+export const mockProofTime = Duration.seconds(1)
+
+/** A highest tip at which a redundant proof pays for its gas, in wei per gas. At anvil's tip, it seldom does. */
+export const lowTip = 1_000_000n
+
 /** An operator that uses every feature and proves at any price. */
 export const defaultPolicy: OperatorPolicy = {
   settling: "race",
@@ -120,6 +140,7 @@ export const defaultPolicy: OperatorPolicy = {
   exchangesProofs: true,
   reservationPrice: ProverPrice.make(0n),
   provingCost: undefined,
+  minMargin: 0n,
   flagAfter: Duration.minutes(1),
   highestTip: 10_000_000_000n
 }

@@ -138,7 +138,7 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
       redundancy: policy.redundancy,
       revertUnproven: true
     },
-    ...(policy.provingCost === undefined ? {} : { flagging: { provingCost: policy.provingCost, minMargin: 0n, flagAfter: policy.flagAfter } }),
+    ...(policy.provingCost === undefined ? {} : { flagging: { provingCost: policy.provingCost, minMargin: policy.minMargin, flagAfter: policy.flagAfter } }),
     ...(isSpread(config, index) ? { cluster: ClusterConfig.make(clusterOf(data)) } : { rpc: { host: "127.0.0.1", port: 0, secretFile: secret } })
   })
 }

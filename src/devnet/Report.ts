@@ -68,7 +68,9 @@ export type Invariants = typeof Invariants.Type
 export const SeenStep = Schema.Struct({
   step: Schema.String,
   /** Transaction hashes, amounts in wei and block numbers, by name. */
-  evidence: Schema.Record(Schema.String, Schema.String)
+  evidence: Schema.Record(Schema.String, Schema.String),
+  /** The step and its evidence for people. */
+  text: Schema.optionalKey(Schema.String)
 })
 export type SeenStep = typeof SeenStep.Type
 

@@ -1,7 +1,7 @@
 /**
  * Combines the news of a devnet's ledger, L1 and nodes into one stream.
  */
-import { Context, Effect, Option, Stream } from "effect"
+import { Clock, Context, Effect, Option, Stream } from "effect"
 import { readEvents } from "../../chains/l1/EventReader.ts"
 import type { L1Event } from "../../chains/l1/Events.ts"
 import { L1, type L1Unavailable } from "../../chains/l1/L1.ts"
@@ -9,6 +9,7 @@ import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { nodeChanges } from "../../prover/api/nodeChanges.ts"
+import { TreePlanner } from "../../prover/roles/planner/TreePlanner.ts"
 import type { RunningDevnet } from "../Devnet.ts"
 import { DevnetLedger } from "../ledger/DevnetLedger.ts"
 import type { Operator } from "../Operator.ts"
@@ -34,7 +35,8 @@ const l1News = ({ rollup, url }: RunningDevnet, after: number): Stream.Stream<Ne
     const events = yield* readEvents(l1, read + 1, view.block.number)
     const news = yield* Effect.forEach(events, (event) => newsOf(url, view, event))
     read = view.block.number
-    return news.flat()
+    const ahead = 1_000 * Number(view.block.timestamp) - (yield* Clock.currentTimeMillis)
+    return [{ _tag: "L1Time", ahead } satisfies News, ...news.flat()]
   }, Effect.orElseSucceed((): ReadonlyArray<News> => []))
   const events = Context.get(rollup, RollupView).changes.pipe(Stream.mapEffect(readOn), Stream.flattenIterable)
   // Turns pass without a new block.
@@ -53,6 +55,12 @@ const operatorNews = (
   nodeChanges.pipe(
     Stream.provideContext(Context.add(node, LedgerSource, Context.get(rollup, LedgerSource))),
     Stream.map((change): News => ({ _tag: "Node", account, change }))
+  ),
+  Context.get(node, TreePlanner).kept().pipe(
+    Stream.filter(({ own, proof }) => own && proof.statement.leaves.length > 1),
+    Stream.map(({ proof: { id, statement: { from, to } } }): News => {
+      return { _tag: "Merged", id, proof: { from: from.number, to: to.number, maker: account } }
+    })
   ),
   Stream.map(processes, (all): News => {
     return { _tag: "Hosts", account, hosts: all.filter((status) => hosts.some(({ name }) => name === status.name)) }

@@ -2,52 +2,40 @@
  * Draws a devnet for a terminal. With three provers, it fits into 80 columns and 24 rows. Pure.
  */
 import { Option } from "effect"
-import sliceAnsi from "slice-ansi"
+import { signalOne } from "../../domain/Block.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { bountyAt } from "../../domain/contracts/Turns.ts"
-import { shortAmount } from "../../domain/Ether.ts"
+import { countOf } from "../../domain/CountText.ts"
+import { gwei, shortAmount } from "../../domain/Ether.ts"
+import { spanText } from "../../domain/SpanText.ts"
 import { plainText, withPlainTexts } from "../../platform/errors/PlainText.ts"
-import { bold, dim, green, red, section, yellow } from "../../platform/monitor/Terminal.ts"
+import { bold, dim, green, red, section, wrap } from "../../platform/monitor/Terminal.ts"
 import type { WorkSection } from "../../prover/api/NodeState.ts"
 import { bar, childMark, clock } from "../../prover/api/TerminalParts.ts"
-import type { Sentence } from "./Narration.ts"
+import { multiplierText, type Sentence } from "./Narration.ts"
 import { liveState, nameOf, type OperatorPicture, type Picture, transferWay } from "./Picture.ts"
+import { blockMarks, inColourOf, treeLines, type TreeSize } from "./TreeLines.ts"
 
 export interface Told extends Sentence {
   readonly at: number
 }
 
 /** Times are in milliseconds since 1970. */
-export interface Frame {
+export interface Frame extends TreeSize {
   /** The address of each operator's page. */
   readonly pages: ReadonlyArray<string>
   readonly parameters: Pick<ProtocolParameters, "fallbackBounty" | "turnLength">
   readonly hasKeys: boolean
+  readonly hasMockProofs: boolean
   readonly now: number
   readonly since: number
-  readonly columns: number
   readonly rows: number
   readonly story: ReadonlyArray<Told>
 }
 
-const marks = { waiting: () => "□", proven: () => yellow("▣"), settled: () => green("■") }
-
-const blockLines = (picture: Picture, { columns }: Frame): ReadonlyArray<string> => {
-  const { blocks, checkpoints, proven, settled } = picture
-  const width = Math.max(String(blocks.at(-1)?.number ?? 0).length, 2) + 4
-  const shown = blocks.slice(-Math.max(1, Math.floor((columns - 10) / width))).map(({ number }): number => number)
-  const cell = (number: number): string => {
-    const mark = marks[number <= settled ? "settled" : proven.has(number) ? "proven" : "waiting"]()
-    return `${mark} ${`${number}${checkpoints.includes(number) ? "*" : ""}`.padEnd(width - 2)}`
-  }
-  const marked = shown.indexOf(transferWay(picture).block ?? -1)
-  return section("blocks", [
-    shown.map(cell).join("") || dim("the next block comes soon"),
-    marked < 0 ? "" : " ".repeat(marked * width) + bold("↑ you"),
-    `□ ${dim("needs a proof")}  ${marks.proven()} ${dim("proven")}  ${marks.settled()} ` +
-    `${dim("settled on L1")}  * ${dim("signed by validators")}`
-  ])
-}
+const legend = (): string =>
+  `□ ${dim("needs a proof")}  ${blockMarks.proven()} ${dim("proven")}  ${blockMarks.settled()} ` +
+  `${dim("settled on L1")}  * ${dim("signed by validators")}`
 
 const taskOf = ({ block, kind }: typeof WorkSection.Type["running"][number], settled: number): string => {
   if (kind === "block") return block > settled ? `proves block ${block}` : `proves block ${block} again`
@@ -61,23 +49,32 @@ const activityOf = (operator: OperatorPicture, { settled }: Picture): string => 
   if (!state?.work) return dim("starts".padEnd(width))
   const [proof] = state.work.running
   if (proof !== undefined) return taskOf(proof, settled).padEnd(width - 13) + `${bar(proof.fraction, 12)} `
-  return state.settling?.sending ? "sends a transaction to L1".padEnd(width) : dim("waits for work".padEnd(width))
+  if (state.settling?.sending) return "sends a transaction to L1".padEnd(width)
+  const yields = state.settling?.phase === "race" && state.settling.until !== null
+  return dim((yields ? "lets another prover settle first" : "waits for work").padEnd(width))
 }
 
 const proverLines = (picture: Picture): ReadonlyArray<string> =>
   picture.operators.flatMap((operator) => [
-    `${operator.name.padEnd(9)} ${activityOf(operator, picture)} ${dim("earned")} ` +
+    `${inColourOf(operator.account, operator.name.padEnd(9))} ${activityOf(operator, picture)} ${dim("earned")} ` +
     (operator.earned > 0n ? shortAmount(operator.earned) : dim("nothing yet")),
     ...operator.hosts.length > 1 && !operator.isStopped ? section("", [operator.hosts.map(childMark).join("  ")]) : []
   ])
 
-const l1Lines = ({ abandoned, operators, turn }: Picture, { now, parameters }: Frame): ReadonlyArray<string> => {
+const hour = 3_600_000
+
+const l1Lines = (picture: Picture, frame: Frame): ReadonlyArray<string> => {
+  const { abandoned, l1Ahead, operators, turn } = picture
+  const now = frame.now + l1Ahead
   const endsAt = turn && Option.getOrUndefined(turn.endsAt)
-  const left = bold(clock(Math.max(1_000 * Number(endsAt ?? 0n) - now, 0)))
+  const time = 1_000 * Number(endsAt ?? 0n) - now
+  const left = bold(time < hour ? clock(time) : spanText(time))
   const holder = turn && Option.getOrUndefined(turn.holder)
   if (holder !== undefined && endsAt !== undefined) {
-    const bounty = shortAmount(bountyAt(parameters, endsAt, BigInt(Math.ceil(now / 1_000))))
-    return [`It is the turn of ${nameOf(holder)} for ${left}.`, `Its first update in this turn earns a bounty, now ${bounty}.`]
+    const bounty = shortAmount(bountyAt(frame.parameters, endsAt, BigInt(Math.ceil(now / 1_000))))
+    const isPaid = picture.bountyPaidAt > 0n && picture.bountyPaidAt >= endsAt - BigInt(frame.parameters.turnLength)
+    const prize = isPaid ? "It has earned this turn's bounty." : `Its first update in this turn earns a bounty, now ${bounty}.`
+    return [`It is the turn of ${nameOf(holder)} for ${left}.`, prize]
   }
   if (operators.every(({ isStopped }) => isStopped) && endsAt !== undefined) {
     return [`All provers are stopped. In ${left}, L1 begins to give them turns,`, "and pays a bounty to one that settles in its turn."]
@@ -87,6 +84,15 @@ const l1Lines = ({ abandoned, operators, turn }: Picture, { now, parameters }: F
     "Any prover may settle the proven blocks. L1 pays each for its proofs.",
     block === undefined ? "" : `The others take over block ${block} once its proof is overdue.`
   ]
+}
+
+/** The price of the newest block. */
+const priceLine = ({ blocks, flags }: Picture): string => {
+  const header = blocks.at(-1)?.header
+  if (header === undefined) return ""
+  const raise = header.signalMultiplier > signalOne ? `, raised by votes to ${multiplierText(header.signalMultiplier)} times` : ""
+  const votes = flags.length === 0 ? "" : `; ${countOf(flags.length, "vote")} for more`
+  return `${gwei(header.proverPrice, 3)} per prover gas${raise}${votes}`
 }
 
 const transferLine = (picture: Picture): string => {
@@ -111,36 +117,73 @@ const alarmLines = ({ operators }: Picture): ReadonlyArray<string> =>
 /** How long newer sentences do not push a highlight out of the view, in milliseconds. */
 const highlightLife = 60_000
 
-const storyLines = ({ now, since, story }: Frame, room: number): ReadonlyArray<string> => {
-  const isKept = ({ at, weight }: Told): boolean => weight === "highlight" && now - at < highlightLife
-  const kept = story.filter(isKept).slice(-Math.ceil(room / 2))
-  const shown = [...story.filter((told) => !kept.includes(told)), ...kept].slice(-room)
-  return story.filter((told) => shown.includes(told)).map(({ at, text, weight }) => {
-    return `${dim(clock(at - since))}  ${weight === "highlight" ? bold(plainText(text)) : plainText(text)}`
-  })
+/** The newest sentences that fit into `room` lines. Highlights may take half of it first, and the newest one always stays. */
+const storyLines = ({ columns, now, since, story }: Frame, room: number): ReadonlyArray<string> => {
+  const linesOf = ({ at, text, weight }: Told): ReadonlyArray<string> =>
+    wrap(`${dim(clock(at - since))}  ${weight === "highlight" ? bold(plainText(text)) : plainText(text)}`, columns)
+  const shown = new Map<Told, ReadonlyArray<string>>()
+  const take = (sentences: ReadonlyArray<Told>, most: number): void => {
+    for (const told of sentences.filter((each) => !shown.has(each)).reverse()) {
+      const lines = linesOf(told)
+      if (shown.size > 0 && [...shown.values(), lines].flat().length > most) return
+      shown.set(told, lines)
+    }
+  }
+  take(story.filter(({ at, weight }) => weight === "highlight" && now - at < highlightLife), Math.ceil(room / 2))
+  take(story, room)
+  return story.flatMap((told) => shown.get(told) ?? [])
 }
 
 const keysLine = ({ operators: { length } }: Picture): string =>
   `${bold(length === 1 ? "1" : `1-${length}`)} stop or start a prover    ${bold("t")} send a transfer    ${bold("q")} quit`
 
-export const renderFrame = (picture: Picture, frame: Frame): string => {
-  const { columns, hasKeys, now, pages, rows, since } = frame
-  const cut = (line: string): string => sliceAnsi(line, 0, columns)
+const titleLine = ({ caption, operators }: Picture, { hasMockProofs, now, pages, since }: Frame): string => {
   // A stopped prover serves no page.
-  const page = pages[picture.operators.findIndex(({ isStopped }) => !isStopped)]
-  const top = [
-    `${bold("lignum devnet")}  ${dim(clock(now - since))}${page === undefined ? "" : `  watch it at ${page}`}`,
-    "",
-    ...blockLines(picture, frame),
-    "",
+  const page = pages[operators.findIndex(({ isStopped }) => !isStopped)]
+  return [
+    bold(caption === undefined ? "lignum devnet" : "lignum tour"),
+    dim(clock(now - since)),
+    ...hasMockProofs ? ["MOCK proofs"] : [],
+    ...page === undefined ? [] : [`watch it at ${page}`]
+  ].join("  ")
+}
+
+const minute = 60_000
+
+const captionLines = ({ caption, l1Ahead }: Picture): ReadonlyArray<string> => {
+  if (caption === undefined) return []
+  const ahead = Math.round(l1Ahead / minute) * minute
+  return [bold(caption.title) + (ahead > 0 ? dim(` (L1's clock: +${spanText(ahead)})`) : ""), caption.text, gap]
+}
+
+/** An empty line that a low terminal leaves out. */
+const gap = "\n"
+
+/** The fewest and the most lines for sentences. */
+const storyRoom = { fewest: 4, most: 12 }
+
+export const renderFrame = (picture: Picture, frame: Frame): string => {
+  const { columns, hasKeys, rows } = frame
+  const marked = hasKeys ? transferWay(picture).block ?? 0 : undefined
+  const spaced = [
+    titleLine(picture, frame),
+    gap,
+    ...captionLines(picture),
+    ...treeLines(picture, frame, marked),
+    ...section("", [legend()]),
+    gap,
     ...proverLines(picture),
-    "",
+    gap,
+    ...section("price", [priceLine(picture)]),
     ...section("L1", l1Lines(picture, frame)),
     ...hasKeys ? section("transfer", [transferLine(picture)]) : [],
     ""
-  ]
-  const room = Math.min(Math.max(rows - top.length - 3, 2), 12)
-  const bottom = [...storyLines(frame, room), "", hasKeys ? keysLine(picture) : dim("Ctrl-C stops")]
-  // An alarm ends with its cure, so it is wrapped and not cut.
-  return [...top.map(cut), ...alarmLines(picture), ...bottom.map(cut)].join("\n")
+  ].flatMap((line) => wrap(line, columns))
+  const footer = hasKeys ? ["", keysLine(picture)] : picture.caption === undefined ? ["", dim("Ctrl-C stops")] : []
+  // The cursor takes the last row.
+  const roomBelow = (top: ReadonlyArray<string>): number => rows - 1 - top.length - footer.length
+  const isRoomy = roomBelow(spaced) >= storyRoom.fewest
+  const top = spaced.flatMap((line) => line !== gap ? [line] : isRoomy ? [""] : [])
+  const story = storyLines(frame, Math.min(Math.max(roomBelow(top), 2), storyRoom.most))
+  return [...top, ...alarmLines(picture).flatMap((line) => wrap(line, columns)), ...story, ...footer].join("\n")
 }

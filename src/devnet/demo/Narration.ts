@@ -2,6 +2,7 @@
  * Tells a devnet's news in sentences. Every node sees each event, so the devnet tells it in their place, and only once.
  */
 import type { L1Event } from "../../chains/l1/Events.ts"
+import { signalOne } from "../../domain/Block.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import type { SettledUpdate } from "../Report.ts"
 import { nameOf, type News, type Picture, transferWay } from "./Picture.ts"
@@ -20,6 +21,9 @@ const highlight = (text: string): Sentence => ({ weight: "highlight", text })
 export const updateLine = ({ from, gasUsed, submitter, to }: SettledUpdate): string =>
   `${nameOf(submitter)} settled ${to === from + 1 ? `block ${to}` : `blocks ${from + 1} to ${to}`} on L1, ` +
   `in an update of ${gasUsed.toLocaleString("en")} gas`
+
+/** @param multiplier in millionths */
+export const multiplierText = (multiplier: bigint): string => `${Number(100n * multiplier / signalOne) / 100}`
 
 const aboutEvent = (event: L1Event): ReadonlyArray<Sentence> => {
   switch (event._tag) {
@@ -40,6 +44,10 @@ const aboutEvent = (event: L1Event): ReadonlyArray<Sentence> => {
       return [highlight(`${nameOf(event.account)} settled in its turn, and earned a bounty of ${shortAmount(event.amount)}`)]
     case "RedundancyProven":
       return [usual(`${nameOf(event.holder)} earned ${shortAmount(event.earned)} for a redundant proof of settled blocks`)]
+    case "Flagged":
+      return [usual(`${nameOf(event.prover)} voted on L1 for a higher price`)]
+    case "MultiplierRaised":
+      return [highlight(`the vote has passed: L1 multiplies the price by ${multiplierText(event.multiplier)}`)]
     default:
       return []
   }
@@ -82,6 +90,9 @@ const aboutNews = (before: Picture, news: News, after: Picture): ReadonlyArray<S
 }
 
 export const narrate = (before: Picture, news: News, after: Picture): ReadonlyArray<Sentence> => {
+  if (news._tag === "Act") return ["", news.caption.title, "", news.caption.text, ""].map(routine)
+  // The tour has its own words.
+  if (after.caption !== undefined) return []
   const way = transferWay(after)
   const hasArrived = way.isSettled && !transferWay(before).isSettled
   return [

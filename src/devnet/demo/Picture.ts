@@ -4,19 +4,30 @@
 import type { L1Event } from "../../chains/l1/Events.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
 import { devnetName } from "../../domain/DevnetNames.ts"
-import type { Address } from "../../domain/Hash.ts"
+import type { Address, ProofId } from "../../domain/Hash.ts"
 import type { ChildStatus } from "../../platform/process/Supervisor.ts"
 import { afterChange } from "../../prover/api/afterChange.ts"
 import type { NodeState, StateChange } from "../../prover/api/NodeState.ts"
 import type { PaymentBlock } from "../payments/PaymentBlock.ts"
 import type { Transfer } from "../payments/Transfer.ts"
 import type { SettledUpdate } from "../Report.ts"
+import { heaviestAmong, proofsWithin, type Range, type SeenProof, type SeenProofs, withProofs } from "./Proofs.ts"
+
+/** The title and the explanation of a tour's act. */
+export interface Caption {
+  readonly title: string
+  readonly text: string
+}
 
 export type News =
   | { readonly _tag: "Block"; readonly block: PaymentBlock }
   | { readonly _tag: "OnL1"; readonly event: L1Event }
   | { readonly _tag: "Update"; readonly update: SettledUpdate }
   | { readonly _tag: "Turn"; readonly turn: Turn }
+  /** The milliseconds by which a new block of L1 is ahead of this machine's clock. */
+  | { readonly _tag: "L1Time"; readonly ahead: number }
+  | { readonly _tag: "Merged"; readonly id: ProofId; readonly proof: SeenProof }
+  | { readonly _tag: "Act"; readonly caption: Caption }
   | { readonly _tag: "Node"; readonly account: Address; readonly change: StateChange }
   | { readonly _tag: "Hosts"; readonly account: Address; readonly hosts: ReadonlyArray<ChildStatus> }
   /** The visitor has stopped or started a prover. */
@@ -44,8 +55,20 @@ export interface Picture {
   readonly checkpoints: ReadonlyArray<number>
   /** The unsettled blocks of which a node has a proof, with the first prover of each. */
   readonly proven: ReadonlyMap<number, Address>
+  /** The proofs of `blocks`, settled or not. */
+  readonly proofs: SeenProofs
+  /** The settled ones among `blocks` that a prover proves again, or has proven again. */
+  readonly again: ReadonlyMap<number, Address>
   readonly settled: number
   readonly turn: Turn | undefined
+  /** When L1 last paid a bounty, in its seconds. */
+  readonly bountyPaidAt: bigint
+  /** The milliseconds by which L1's clock was moved forward. */
+  readonly l1Ahead: number
+  /** The provers that have flagged since the last update. */
+  readonly flags: ReadonlyArray<Address>
+  /** Only in the tour. */
+  readonly caption: Caption | undefined
   readonly operators: ReadonlyArray<OperatorPicture>
   /** The blocks that a prover was proving when it stopped, until a prover begins with them again. */
   readonly abandoned: ReadonlyMap<number, Address>
@@ -57,8 +80,14 @@ export const emptyPicture = (operators: ReadonlyArray<Pick<OperatorPicture, "acc
   blocks: [],
   checkpoints: [],
   proven: new Map(),
+  proofs: new Map(),
+  again: new Map(),
   settled: 0,
   turn: undefined,
+  bountyPaidAt: 0n,
+  l1Ahead: 0,
+  flags: [],
+  caption: undefined,
   operators: operators.map(({ account, name }) => {
     return { name, account, state: undefined, hosts: [], isStopped: false, earned: 0n }
   }),
@@ -71,6 +100,11 @@ export const nameOf = (account: Address): string => devnetName(account) ?? `${ac
 /** The state of the operator's running node. */
 export const liveState = ({ isStopped, state, stoppedRun }: OperatorPicture): NodeState | undefined =>
   isStopped || state?.node.startedAt === stoppedRun ? undefined : state
+
+/** The pieces of the heaviest tree. A stopped node's last state counts, because its proofs are stored. */
+export const heaviestTree = ({ operators, settled }: Picture): ReadonlyArray<Range> => {
+  return heaviestAmong(operators.flatMap(({ state }) => state?.forest ?? []), settled)
+}
 
 const blocksInWork = (operator: OperatorPicture): ReadonlyArray<number> =>
   liveState(operator)?.work?.running.flatMap(({ block, kind }) => kind === "block" ? [block] : []) ?? []
@@ -106,10 +140,14 @@ const withOperator = (picture: Picture, account: Address, change: Partial<Operat
 const afterBlock = (picture: Picture, block: PaymentBlock): Picture => {
   const older = picture.blocks.filter(({ number }) => number < block.number)
   const isTransferGone = older.length === kept && holds(older[0]!, picture.transfer)
+  // A node may tell of a proof before the ledger has told of its block.
+  const lastValid = older.length === picture.blocks.length ? Infinity : block.number - 1
   return {
     ...picture,
     blocks: [...older, block].slice(-kept),
-    proven: older.length === picture.blocks.length ? picture.proven : only(picture.proven, (it) => it < block.number),
+    proven: only(picture.proven, (it) => it <= lastValid),
+    proofs: proofsWithin(picture.proofs, { from: block.number - kept, to: lastValid }),
+    again: only(picture.again, (it) => it > block.number - kept),
     transfer: isTransferGone ? undefined : picture.transfer
   }
 }
@@ -124,11 +162,16 @@ const afterEvent = (picture: Picture, event: L1Event): Picture => {
     case "StateUpdated":
     case "Resumed": {
       const isOpen = (block: number): boolean => block > event.to.number
-      return { ...picture, settled: event.to.number, proven: only(proven, isOpen), abandoned: only(abandoned, isOpen) }
+      return { ...picture, settled: event.to.number, proven: only(proven, isOpen), abandoned: only(abandoned, isOpen), flags: [] }
     }
+    case "UpdatedInTurn":
+      return event.bounty > 0n ? { ...picture, bountyPaidAt: event.at.timestamp } : picture
+    case "Flagged":
+      return { ...picture, flags: [...new Set([...picture.flags, event.prover])] }
     case "Credited": {
       const earned = (operatorOf(picture, event.account)?.earned ?? 0n) + event.amount
-      return event.kind === "refund" ? picture : withOperator(picture, event.account, { earned })
+      const again = event.kind === "redundancy" ? new Map(picture.again).set(event.block, event.account) : picture.again
+      return event.kind === "refund" ? picture : withOperator({ ...picture, again }, event.account, { earned })
     }
     default:
       return picture
@@ -140,9 +183,12 @@ const afterNode = (before: Picture, account: Address, change: StateChange): Pict
   const proofs = change.event === "state" ? change.data.forest.proofs : change.event === "forest" ? change.data.proofs : []
   const leaves = proofs.flatMap(({ from, provers }) => provers.map((prover, i) => [from + 1 + i, prover] as const))
   const inWork = blocksInWork(operatorOf(picture, account)!)
+  const repeated = inWork.filter((block) => block <= picture.settled)
   return {
     ...picture,
     proven: only([...leaves, ...picture.proven], (block) => block > picture.settled),
+    proofs: withProofs(picture.proofs, proofs),
+    again: new Map([...picture.again, ...repeated.map((block) => [block, account] as const)]),
     abandoned: only(picture.abandoned, (block) => !inWork.includes(block))
   }
 }
@@ -166,6 +212,12 @@ export const paint = (picture: Picture, news: News): Picture => {
       return picture
     case "Turn":
       return { ...picture, turn: news.turn }
+    case "L1Time":
+      return { ...picture, l1Ahead: Math.max(picture.l1Ahead, news.ahead) }
+    case "Merged":
+      return { ...picture, proofs: new Map(picture.proofs).set(news.id, news.proof) }
+    case "Act":
+      return { ...picture, caption: news.caption }
     case "Node":
       return afterNode(picture, news.account, news.change)
     case "Hosts":

@@ -4,7 +4,7 @@
 import { devnetName } from "../../domain/DevnetNames.ts"
 import { ether } from "../../domain/Ether.ts"
 import { countOf } from "../../domain/CountText.ts"
-import type { DevnetReport, SeenStep } from "../Report.ts"
+import type { DevnetReport } from "../Report.ts"
 import { updateLine } from "./Narration.ts"
 
 const totalsLine = ({ blocksProven, checkpoints, operators, proofsVerified }: DevnetReport, provers: number): string => {
@@ -18,8 +18,6 @@ const operatorLine = ({ blocksProven, credited, leaves, name, updates }: DevnetR
   `${name} proved ${countOf(blocksProven, "block")}, was paid for ${leaves}, brought ${countOf(updates, "update")}, ` +
   `and was credited ${ether(credited)}`
 
-const stepLine = ({ evidence, step }: SeenStep): string => `seen: ${step} (${Object.entries(evidence).map(([name, value]) => `${name} ${value}`).join(", ")})`
-
 /** @param provers how many the devnet has, with the stopped ones */
 export const reportLines = (report: DevnetReport, provers: number): ReadonlyArray<string> => [
   ...report.updates.map(updateLine),
@@ -28,5 +26,5 @@ export const reportLines = (report: DevnetReport, provers: number): ReadonlyArra
   ...report.credits
     .filter(({ operator }) => operator === null)
     .map(({ account, credited }) => `${devnetName(account) ?? account} was credited ${ether(credited)}`),
-  ...(report.scenario?.seen ?? []).map(stepLine)
+  ...(report.scenario?.seen ?? []).map(({ step, text = step }) => text)
 ]

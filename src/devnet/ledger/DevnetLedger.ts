@@ -40,6 +40,8 @@ export interface DevnetLedgerInputs {
   readonly isProvable?: BlockCheck | undefined
   /** Whether a slot stays empty, by the number of the newest block. Default: none does. */
   readonly skipsSlot?: ((newest: number) => Effect.Effect<boolean>) | undefined
+  /** The validators wait for this before they sign a checkpoint. */
+  readonly beforeSigning?: Effect.Effect<void> | undefined
 }
 
 const quiet: PriceSignals = { overdue: () => ProverGas.make(0n), multiplier: () => undefined }
@@ -55,7 +57,7 @@ export interface DevnetLedgerStatus {
 export type DevnetLedgerError = SqliteOpenError | LedgerMismatch | LedgerDamaged
 
 const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: DevnetLedgerInputs) {
-  const { domain, isProvable, signals = quiet, skipsSlot, tamper } = inputs
+  const { beforeSigning = Effect.void, domain, isProvable, signals = quiet, skipsSlot, tamper } = inputs
   const payments = yield* openPaymentTables(asked)
   const { config } = payments
   const keys = devnetValidatorKeys(config)
@@ -65,7 +67,7 @@ const make = Effect.fnUntraced(function*(asked: DevnetLedgerConfig, inputs: Devn
     tables: payments,
     checkpointInterval: config.checkpointInterval,
     domain,
-    certify: (digest) => Effect.sync(() => certifyAsQuorum(config, keys, digest)),
+    certify: (digest) => Effect.map(beforeSigning, () => certifyAsQuorum(config, keys, digest)),
     isProvable: isProvable ?? (() => Effect.succeed(false))
   })
 

@@ -16,7 +16,6 @@ import { describeFaults, faultsOf, isMissing, isUnknown } from "../../platform/c
 import { writePrivateFile } from "../../platform/config/PrivateFile.ts"
 import { type Fault, isObject, rewriteJson } from "../../platform/config/TypedJson.ts"
 import { freePorts } from "../../platform/net/FreePorts.ts"
-import { packageRoot } from "../../platform/process/Folders.ts"
 import { NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { recogniseSource } from "../../rollup/sources/recogniseSource.ts"
@@ -24,6 +23,7 @@ import { provideValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
 import { l1Account, operatorAccount } from "../Chain.ts"
 import { l1ChainId } from "../DevnetConfig.ts"
 import { gossipAddress } from "../Joining.ts"
+import { writeMockKeys } from "../MockKeys.ts"
 import { operatorName } from "../Operator.ts"
 
 type Json = Readonly<Record<string, unknown>>
@@ -138,20 +138,8 @@ const makeRunFolder = Effect.fnUntraced(function*(top: string, choices: Choices)
   return folder
 })
 
-/** It fits any chain, because it executes nothing. */
-const standInKeys = join(packageRoot, "examples/cometbft/keys")
-
-/** Copies only the contents, because an installation may be read-only. */
-const provideStandIn = Effect.fnUntraced(function*(folder: string): WithFiles<string> {
-  const fs = yield* FileSystem.FileSystem
-  if (existsSync(folder)) return folder
-  yield* fs.makeDirectory(folder)
-  for (const name of yield* fs.readDirectory(standInKeys)) {
-    const text = yield* fs.readFileString(join(standInKeys, name))
-    yield* fs.writeFileString(join(folder, name), text.replace(`"comet-stand-in",`, `"stand-in",\n  "witnesses": false,`))
-  }
-  return folder
-})
+/** The team may have edited the folder of an earlier run. */
+const provideStandIn = (folder: string) => existsSync(folder) ? Effect.succeed(folder) : writeMockKeys(folder)
 
 export const writeRun = Effect.fnUntraced(function*(
   config: RehearsalConfig,

@@ -4,6 +4,7 @@
 import { Context, Duration, Effect, Exit, Option, Schema, type Scope, Stream, SubscriptionRef } from "effect"
 import { type BlockNumber, Wei } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
+import { ether } from "../../domain/Ether.ts"
 import type { Address, TransactionHash } from "../../domain/Hash.ts"
 import { defaultParameters, ProtocolParameters, scaleTime } from "../../domain/contracts/ProtocolParameters.ts"
 import { splitPot, submissionCover } from "../../domain/contracts/Rewards.ts"
@@ -15,11 +16,12 @@ import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import { DevnetLedgerConfig } from "../ledger/DevnetLedgerConfig.ts"
 import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { oneLine } from "../../platform/errors/Failure.ts"
+import type { Show } from "../demo/Show.ts"
 import type { RunningDevnet } from "../Devnet.ts"
 import type { DevnetConfig } from "../DevnetConfig.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { ScenarioReport, SeenStep } from "../Report.ts"
-import { type ScenarioName, scenarioSummaries } from "./summaries.ts"
+import type { ScenarioName } from "./summaries.ts"
 
 /** The devnet did something that the scenario rules out. */
 export class OutcomeContradicted extends Schema.TaggedError<OutcomeContradicted>()("OutcomeContradicted", { reason: Schema.String }) {
@@ -34,14 +36,26 @@ export const mustHold = (holds: boolean, reason: string): Effect.Effect<void, Ou
 
 export type ScenarioError = OutcomeContradicted | DeploymentFailed | L1StepFailed | L1Unavailable | LedgerUnavailable
 
-/** Evidence by name: amounts in wei, hashes, numbers, names of operators. */
-export type Evidence = Readonly<Record<string, string | number | bigint>>
+/** An amount or a price in wei. People read it with a unit, and programs without one. */
+export interface Amount {
+  readonly wei: bigint
+}
+
+export const inWei = (wei: bigint): Amount => ({ wei })
+
+/** Evidence by name: amounts, hashes, numbers, names of operators. */
+export type Evidence = Readonly<Record<string, string | number | bigint | Amount>>
+
+/** What a step has found. A step with a `sentence` of its own tells that itself. */
+export type Seen<A> = readonly [found: A, evidence: Evidence, sentence?: string]
 
 /** The tools that a scenario uses. */
 export interface Stage {
   readonly devnet: RunningDevnet
+  /** What the viewer sees and is told. */
+  readonly show: Effect.Effect<Show, L1Unavailable>
   /** Waits for one step of the outcome and records its evidence. The step's name completes "it did not see …". */
-  readonly see: <A, E, R = never>(step: string, watch: Effect.Effect<readonly [found: A, evidence: Evidence], E, R>) => Effect.Effect<A, E, R>
+  readonly see: <A, E, R = never>(step: string, watch: Effect.Effect<Seen<A>, E, R>) => Effect.Effect<A, E, R>
   /** All events of the contracts on L1's current chain, repeated after every L1 block. */
   readonly events: Stream.Stream<ReadonlyArray<L1Event>>
   /** Waits until `find` finds something in the events. */
@@ -53,7 +67,7 @@ export interface Stage {
 }
 
 export interface Scenario {
-  readonly name: ScenarioName
+  readonly name: ScenarioName | "tour"
   /** Time limit for the whole outcome. */
   readonly within: Duration.Duration
   /** Changes the devnet's configuration: times, parameters, operators. */
@@ -62,7 +76,15 @@ export interface Scenario {
   readonly play: (stage: Stage) => Effect.Effect<void, ScenarioError, Scope.Scope>
 }
 
-const text = (evidence: Evidence): SeenStep["evidence"] => Object.fromEntries(Object.entries(evidence).map(([name, value]) => [name, String(value)]))
+export const seenStep = (step: string, evidence: Evidence, sentence?: string): SeenStep => {
+  const facts = Object.entries(evidence)
+  const forPeople = facts.map(([name, value]) => `${name} ${typeof value === "object" ? ether(value.wei) : value}`)
+  return {
+    step,
+    evidence: Object.fromEntries(facts.map(([name, value]) => [name, String(typeof value === "object" ? value.wei : value)])),
+    text: sentence ?? `seen: ${step} (${forPeople.join(", ")})`
+  }
+}
 
 /** Waits until `find` finds something in a stream of views. */
 export const eventually = <A, B, E>(changes: Stream.Stream<A, E>, find: (view: A) => B | undefined): Effect.Effect<B, E> =>
@@ -109,7 +131,8 @@ export const splitOf = ({ shares, submissionGas }: ProtocolParameters, { baseFee
 /** Plays a scenario on a devnet that was configured for it. Never fails: the report says which step was not seen, and why. */
 export const playScenario = Effect.fnUntraced(function*(
   scenario: Scenario,
-  devnet: RunningDevnet
+  devnet: RunningDevnet,
+  show: Stage["show"]
 ): Effect.fn.Return<ScenarioReport, never, Scope.Scope> {
   const history = yield* SubscriptionRef.make<ReadonlyArray<L1Event>>([])
   yield* followL1<ReadonlyArray<L1Event>>({
@@ -123,14 +146,15 @@ export const playScenario = Effect.fnUntraced(function*(
   const ledger = Context.get(devnet.rollup, LedgerSource)
   const stage: Stage = {
     devnet,
+    show,
     see: (step, watch) =>
       Effect.suspend(() => {
         waitedFor = step
         return watch
       }).pipe(
-        Effect.tap(([, evidence]) => {
-          seen.push({ step, evidence: text(evidence) })
-          return Effect.logInfo(`seen: ${step} (${Object.entries(evidence).map(([name, value]) => `${name} ${value}`).join(", ")})`)
+        Effect.tap(([, evidence, sentence]) => {
+          seen.push(seenStep(step, evidence, sentence))
+          return sentence === undefined ? Effect.logInfo(seen.at(-1)!.text) : Effect.void
         }),
         Effect.map(([found]) => found)
       ),
@@ -139,7 +163,6 @@ export const playScenario = Effect.fnUntraced(function*(
     nameOf: (account) => devnet.operators.find((operator) => operator.account === account)?.name ?? account,
     block: (number) => eventually(ledger.blocks(number as BlockNumber), (block) => (block.number === number ? block : undefined))
   }
-  yield* Effect.logInfo(`scenario ${scenario.name}: ${scenarioSummaries[scenario.name]}`)
   const exit = yield* Effect.exit(Effect.timeoutOption(Effect.scoped(scenario.play(stage)), scenario.within))
   const missing = Exit.isFailure(exit)
     ? `${waitedFor}: ${oneLine(exit.cause)}`

@@ -9,7 +9,7 @@ import { rewardVaultAbi, settlementErrorsAbi, stateUpdateAbi } from "../../chain
 import { l1Accounts, operatorAccount } from "../Chain.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { isA, mustHold, paced, type Scenario, scenarioParameters, type Stage } from "./Scenario.ts"
+import { inWei, isA, mustHold, paced, type Scenario, scenarioParameters, type Stage } from "./Scenario.ts"
 
 const parameters = scenarioParameters({ redundancyWindow: 15 })
 
@@ -132,7 +132,7 @@ export const copycat: Scenario = {
           lapsed,
           Effect.andThen(Effect.repeat(poke, Schedule.spaced(Duration.seconds(parameters.redundancyWindow))), Effect.never)
         )
-        return [undefined, { transaction: last.at.transaction, amount: sum }] as const
+        return [undefined, { transaction: last.at.transaction, amount: inWei(sum) }] as const
       })
     )
 

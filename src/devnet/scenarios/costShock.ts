@@ -4,13 +4,14 @@
 import { Context, Duration, Effect } from "effect"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../domain/Amount.ts"
 import { signalOne } from "../../domain/Block.ts"
+import { ether } from "../../domain/Ether.ts"
 import { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import { DevnetLedger } from "../ledger/DevnetLedger.ts"
 import { devnetPriceRule } from "../ledger/DevnetLedgerConfig.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { TreePlanner } from "../../prover/roles/planner/TreePlanner.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
-import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
+import { eventually, inWei, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
 
 /**
  * A block is overdue, and starts to earn a bonus, after a minute. A busy machine makes its first update in less. The bonus grows slowly
@@ -67,7 +68,7 @@ export const costShock: Scenario = {
       "the price is near its floor before",
       Effect.map(
         eventually(blocks(tip.number), (header) => header.proverPrice <= 2n * price.floor && header.signalMultiplier === signalOne ? header : undefined),
-        (header) => [header.proverPrice, { block: header.number, price: header.proverPrice, floor: price.floor }] as const
+        (header) => [header.proverPrice, { block: header.number, price: inWei(header.proverPrice), floor: inWei(price.floor) }] as const
       )
     )
 
@@ -87,9 +88,9 @@ export const costShock: Scenario = {
           ), { concurrency: "unbounded" }),
         (found) =>
           [found.map(({ block }) => block), {
-            before,
-            after,
-            ...Object.fromEntries(found.map(({ block, name }) => [name, `block ${block.number} brings ${block.pays} wei of ${block.asked}`]))
+            before: inWei(before),
+            after: inWei(after),
+            ...Object.fromEntries(found.map(({ block, name }) => [name, `block ${block.number} brings ${ether(block.pays)} of ${ether(block.asked)}`]))
           }] as const
       )
     )
@@ -125,9 +126,9 @@ export const costShock: Scenario = {
         ({ header, withoutSignal }) =>
           [header, {
             block: header.number,
-            before: calm,
-            price: header.proverPrice,
-            byBacklog: withoutSignal,
+            before: inWei(calm),
+            price: inWei(header.proverPrice),
+            byBacklog: inWei(withoutSignal),
             signalMultiplier: header.signalMultiplier
           }] as const
       )
@@ -145,7 +146,7 @@ export const costShock: Scenario = {
           [found, {
             transaction: found.update.at.transaction,
             block: cheap,
-            amount: found.bonuses.reduce((sum, { amount }) => sum + amount, 0n),
+            amount: inWei(found.bonuses.reduce((sum, { amount }) => sum + amount, 0n)),
             prover: found.bonuses.map(({ account }) => nameOf(account)).join(" ")
           }] as const
       )

@@ -3,7 +3,7 @@
  */
 import { Duration, Effect } from "effect"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
-import { creditedIn, isA, mustHold, paced, type Scenario, scenarioParameters, splitOf } from "./Scenario.ts"
+import { creditedIn, inWei, isA, mustHold, paced, type Scenario, scenarioParameters, splitOf } from "./Scenario.ts"
 
 /** Five idle hours become 30 seconds. */
 const parameters = scenarioParameters({ idleFallback: 30 })
@@ -68,7 +68,7 @@ export const fallback: Scenario = {
         }
         const got = credited(turn.holder, "submission")
         yield* mustHold(got === due && due > 0n, `it was credited ${got} wei of submission shares, not ${due}`)
-        return [undefined, { amount: got, holder: nameOf(turn.holder), transaction: update.at.transaction }] as const
+        return [undefined, { amount: inWei(got), holder: nameOf(turn.holder), transaction: update.at.transaction }] as const
       })
     )
     yield* see(
@@ -76,7 +76,7 @@ export const fallback: Scenario = {
       Effect.gen(function*() {
         const got = credited(turn.holder, "bounty")
         yield* mustHold(got === turn.bounty && got > 0n && got <= parameters.fallbackBounty, `it was credited a bounty of ${got} wei, not ${turn.bounty}`)
-        return [undefined, { amount: got, holder: nameOf(turn.holder), transaction: update.at.transaction }] as const
+        return [undefined, { amount: inWei(got), holder: nameOf(turn.holder), transaction: update.at.transaction }] as const
       })
     )
   })

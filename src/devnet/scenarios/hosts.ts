@@ -12,7 +12,7 @@ import { TreePlanner } from "../../prover/roles/planner/TreePlanner.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
 import type { HostProcess } from "../OperatorProcess.ts"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { eventually, isA, mustHold, OutcomeContradicted, paced, scenarioParameters, type Stage } from "./Scenario.ts"
+import { eventually, inWei, isA, mustHold, OutcomeContradicted, paced, scenarioParameters, type Stage } from "./Scenario.ts"
 
 /** One operator on three hosts, each of which proves one block at a time. */
 export const onThreeHosts = (config: DevnetConfig): DevnetConfig => ({
@@ -137,7 +137,7 @@ export const seeNothingLostOrTwice = Effect.fnUntraced(function*(
       yield* mustHold(audit.differences.length === 0, audit.differences.map(explainDifference).join("; "))
       const credited = history.filter(isA("Credited")).filter((one) => one.account === account).reduce((sum, { amount }) => sum + amount, 0n)
       yield* mustHold(audit.own.credited >= credited, `the auditor knows of ${audit.own.credited} wei, and L1 credited ${credited}`)
-      return [undefined, { credited: audit.own.credited, checkedBlocks: audit.checkedBlocks }] as const
+      return [undefined, { credited: inWei(audit.own.credited), checkedBlocks: audit.checkedBlocks }] as const
     })
   )
 

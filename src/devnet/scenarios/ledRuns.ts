@@ -12,7 +12,7 @@ import { toAddress } from "../../domain/Hash.ts"
 import { Settler } from "../../prover/roles/settler/Settler.ts"
 import { operatorAccount } from "../Chain.ts"
 import { defaultPolicy } from "../DevnetConfig.ts"
-import { creditedIn, eventually, isA, mustHold, paced, scenarioParameters } from "./Scenario.ts"
+import { creditedIn, eventually, inWei, isA, mustHold, paced, scenarioParameters } from "./Scenario.ts"
 import type { Scenario, Stage } from "./Scenario.ts"
 
 const [runBlocks, leadTime] = [2, 16]
@@ -59,7 +59,7 @@ const seeTakeover = Effect.fnUntraced(function*(stage: Stage, { first, last, unt
   yield* mustHold(secondsAfterLead >= 0, "L1 took the update during the lead")
   yield* mustHold(to.number <= last, `the update went beyond the run, to block ${to.number}`)
   yield* mustHold(leaves > 0n || (yield* stage.block(first)).proverFees === 0n, "L1 paid nothing for its proofs")
-  return [undefined, { transaction, submitter: stage.nameOf(submitter), secondsAfterLead, leaves }] as const
+  return [undefined, { transaction, submitter: stage.nameOf(submitter), secondsAfterLead, leaves: inWei(leaves) }] as const
 })
 
 const seeOwnRun = Effect.fnUntraced(function*(stage: Stage, first: number) {

@@ -7,7 +7,7 @@ import { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { devnetPriceRule } from "../ledger/DevnetLedgerConfig.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
-import { isA, mustHold, paced, type Scenario, scenarioParameters, splitOf } from "./Scenario.ts"
+import { inWei, isA, mustHold, paced, type Scenario, scenarioParameters, splitOf } from "./Scenario.ts"
 
 /** Long enough for a second proof of two blocks, whose workers also continue with new blocks. */
 const sameSystem = scenarioParameters({ redundancyWindow: 90 })
@@ -92,7 +92,7 @@ const play = (parameters: ProtocolParameters): Scenario["play"] =>
           sum += due
         }
         yield* mustHold(proven.earned === sum && sum > 0n, `it earned ${proven.earned} wei, not ${sum}`)
-        return [undefined, { amount: sum, holder: nameOf(opened.holder) }] as const
+        return [undefined, { amount: inWei(sum), holder: nameOf(opened.holder) }] as const
       })
     )
   })

@@ -14,7 +14,7 @@ import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import type { RedundancyOpened } from "../../chains/l1/Events.ts"
 import { defaultPolicy } from "../DevnetConfig.ts"
 import { replayChain } from "../replay/Replay.ts"
-import { creditedIn, isA, mustHold, paced, type Scenario, scenarioParameters, type Stage } from "./Scenario.ts"
+import { creditedIn, inWei, isA, mustHold, paced, type Scenario, scenarioParameters, type Stage } from "./Scenario.ts"
 
 type Chain = TestClient & Pick<PublicClient, "getTransactionReceipt">
 
@@ -74,7 +74,7 @@ const seeRefund = Effect.fnUntraced(function*({ nameOf, onL1 }: Stage, chain: Ch
   const [refund, due] = [creditedIn(events, transaction)(submitter, "refund"), refundDue(market, blocks, baseFee)]
   yield* mustHold(refund === due, `the refund is ${refund} wei, not ${due}`)
   const gasCost = yield* costOf(chain, transaction)
-  return [undefined, { transaction, submitter: nameOf(submitter), blocks, baseFee, refund, gasCost }] as const
+  return [undefined, { transaction, submitter: nameOf(submitter), blocks, baseFee: inWei(baseFee), refund: inWei(refund), gasCost: inWei(gasCost) }] as const
 })
 
 /** Lets turns expire until one has more than its own shares. */
@@ -85,7 +85,7 @@ const seeRollover = Effect.fnUntraced(function*({ nameOf, onL1 }: Stage, chain: 
     yield* onL1Step("moving L1's clock", () => chain.increaseTime({ seconds: 2 * times.redundancyWindow }))
     turn = yield* onL1((events) => events.filter(isA("RedundancyOpened")).find(({ at }) => at.timestamp > closesAt))
   }
-  const evidence = { transaction: turn.at.transaction, holder: nameOf(turn.holder), ownShare, share: turn.shares[0]! }
+  const evidence = { transaction: turn.at.transaction, holder: nameOf(turn.holder), ownShare: inWei(ownShare), share: inWei(turn.shares[0]!) }
   return [turn, evidence] as const
 })
 
@@ -96,7 +96,7 @@ const seeRedundantProof = Effect.fnUntraced(function*({ nameOf, onL1 }: Stage, c
   yield* mustHold(earned === due, `it earned ${earned} wei, not ${due}`)
   yield* mustHold(earned > gasCost, `it earned ${earned} wei, and its gas cost ${gasCost}`)
   const withoutRollover = ownShare * BigInt(turn.shares.length)
-  return [undefined, { transaction, holder: nameOf(holder), earned, withoutRollover, gasCost }] as const
+  return [undefined, { transaction, holder: nameOf(holder), earned: inWei(earned), withoutRollover: inWei(withoutRollover), gasCost: inWei(gasCost) }] as const
 })
 
 const seeReplay = Effect.fnUntraced(function*({ devnet }: Stage) {

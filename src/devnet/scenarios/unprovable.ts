@@ -11,7 +11,7 @@ import type { PaymentBlock } from "../payments/PaymentBlock.ts"
 import { TreePlanner } from "../../prover/roles/planner/TreePlanner.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
+import { eventually, inWei, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
 
 /**
  * The deadline leaves enough time for the valid blocks on a busy machine. Once the invalid block exists, L1's clock is moved forward, so
@@ -74,7 +74,7 @@ export const unprovable: Scenario = {
       "consensus makes the block",
       Effect.map(
         inLedger(({ blocks }) => blocks.get(unprovableBlock)),
-        (block) => [block, { block: block.number, hash: block.header.hash, proverFees: block.header.proverFees }] as const
+        (block) => [block, { block: block.number, hash: block.header.hash, proverFees: inWei(block.header.proverFees) }] as const
       )
     )
     yield* see(

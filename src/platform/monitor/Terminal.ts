@@ -1,7 +1,8 @@
 /**
  * Colours, verdicts and alarms in a terminal.
  */
-import { styleText } from "node:util"
+import { stripVTControlCharacters, styleText } from "node:util"
+import sliceAnsi from "slice-ansi"
 import { gravestFirst, isBlocking, type ShownAlarm, type Verdict } from "./Health.ts"
 
 export const bold = (text: string) => styleText("bold", text)
@@ -14,6 +15,15 @@ export const label = (text: string) => dim(text.padEnd(9))
 
 /** Labels the first of some lines. */
 export const section = (name: string, lines: ReadonlyArray<string>): ReadonlyArray<string> => lines.map((line, i) => `${label(i === 0 ? name : "")} ${line}`)
+
+/** Breaks a line between words, but not before a unit, and goes on below its last column. */
+export const wrap = (line: string, columns: number): ReadonlyArray<string> => {
+  const plain = stripVTControlCharacters(line)
+  const indent = /^.* {2}/.exec(plain.slice(0, columns / 2))?.[0].length ?? 0
+  const end = plain.replace(/(?<=\d) (?=ETH|g?wei|%)/g, "_").lastIndexOf(" ", columns)
+  if (plain.length <= columns || end <= indent) return [line]
+  return [sliceAnsi(line, 0, end), ...wrap(" ".repeat(indent) + sliceAnsi(line, end + 1), columns)]
+}
 
 export const marked: Readonly<Record<Verdict["level"], (text: string) => string>> = {
   well: (text) => green(`● ${text}`),

@@ -6,7 +6,7 @@ import type { ChildStatus } from "../../platform/process/Supervisor.ts"
 import type { NodeState } from "./NodeState.ts"
 
 export const clock = (milliseconds: number): string => {
-  const seconds = Math.floor(milliseconds / 1000)
+  const seconds = Math.max(Math.floor(milliseconds / 1000), 0)
   return `${Math.floor(seconds / 60).toString().padStart(2, "0")}:${(seconds % 60).toString().padStart(2, "0")}`
 }
 

@@ -5,7 +5,7 @@ import { renderFrame } from "../../../src/devnet/demo/LiveView.ts"
 import { block, first, hasProof, onL1, play, proving, second, stopped } from "./news.ts"
 
 const parameters = { fallbackBounty: 10n ** 16n, turnLength: 60 }
-const frame = { pages: ["one", "two"], parameters, hasKeys: true, now: 10_000, since: 0, columns: 80, rows: 24, story: [] }
+const frame = { pages: ["one", "two"], parameters, hasKeys: true, now: 10_000, since: 0, columns: 80, rows: 24, story: [], blocksPerUpdate: 2 }
 const viewOf = (news, changes = {}) => stripVTControlCharacters(renderFrame(play(...news).picture, { ...frame, ...changes }))
 const turn = (holder) => ({ _tag: "Turn", turn: { inFallback: Option.isSome(holder), holder, endsAt: Option.some(40n) } })
 
@@ -25,9 +25,30 @@ describe("ND-5: the live view of a devnet", () => {
   it("marks the way of the visitor's transfer", () => {
     const transfer = { from: 1, nonce: 7n }
     const news = [{ _tag: "Sent", transfer }, block(1, [{ transfer: { from: 1, nonce: 6n } }]), block(2, [{ transfer }])]
-    expect(viewOf(news)).toMatch(/blocks {4}□ 1 {3}□ 2 +\n {16}↑ you[^]*✓ in block 2 +· proven/)
+    expect(viewOf(news)).toMatch(/blocks {4}□ 1 {3}□ 2\nheaviest.*\n {16}↑ you[^]*✓ in block 2 +· proven/)
     expect(viewOf([...news, hasProof(first, 2, first)])).toMatch(/✓ proven +· settled/)
     expect(viewOf([...news, onL1("StateUpdated", { to: { number: 2 } })])).toMatch(/✓ proven +✓ settled/)
+  })
+
+  it("counts by L1's clock when that was moved, and offers no bounty twice", () => {
+    const ahead = { _tag: "L1Time", ahead: 20_000 }
+    expect(viewOf([turn(Option.some(second)), ahead])).toContain("turn of prover-2 for 00:10")
+    const paid = onL1("UpdatedInTurn", { bounty: 1n, at: { timestamp: 5n } })
+    expect(viewOf([turn(Option.some(second)), paid])).toContain("It has earned this turn's bounty")
+  })
+
+  it("shows the price with its unit, the votes, and their effect", () => {
+    expect(viewOf([block(1), onL1("Flagged", { prover: first })])).toMatch(/price +20 gwei per prover gas; 1 vote for more/)
+    const raised = block(2, [], { proverPrice: 25n * 10n ** 9n, signalMultiplier: 1_250_000n })
+    expect(viewOf([raised])).toMatch(/price +25 gwei per prover gas, raised by votes to 1.25 times\n/)
+  })
+
+  it("wraps a long sentence between words but not before a unit, and shows no time before the start", () => {
+    const text = `${"word ".repeat(13)}0.00123 ETH ${"word ".repeat(20)}end`
+    const view = viewOf([], { since: 5, story: [{ at: 0, text, weight: "usual" }] })
+    expect(view).toMatch(/^00:00 {2}word.*word\n {7}0.00123 ETH/m)
+    expect(view.replace(/\s+/g, " ")).toContain(text)
+    expect(view).not.toMatch(/.{81}/)
   })
 
   it("fits into the terminal, and keeps a highlight among newer sentences", () => {

@@ -1,4 +1,4 @@
-/** `npm run -s picture`: plays with the devnet in tmux, and saves its screen as the README's picture. */
+/** `npm run -s picture`: plays the tour in tmux, and saves its screen as the README's picture. */
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
 import { writeFileSync } from "node:fs"
@@ -7,9 +7,9 @@ import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { until } from "../../support/until.ts"
 
 const tmux = (...words) => execFileSync("tmux", ["-u", "-L", `lignum-${process.pid}`, ...words], { encoding: "utf8" })
-const sees = (pattern) => Effect.runPromise(until(`the screen shows ${pattern}`, () => pattern.test(tmux("capture-pane", "-p"))))
+const sees = (pattern) => Effect.runPromise(until(`the screen shows ${pattern}`, () => pattern.test(tmux("capture-pane", "-p")), { within: "10 minutes" }))
 
-const colours = { 31: "#ff7b72", 32: "#7ee787", 33: "#f2cc60" }
+const colours = { 31: "#ff7b72", 32: "#7ee787", 33: "#f2cc60", 34: "#79c0ff", 35: "#d2a8ff", 36: "#56d4dd" }
 const cell = { width: 9, height: 20 }
 
 const afterCode = (style, code) => {
@@ -28,7 +28,7 @@ const toSvg = (lines) => {
       const look = `fill="${style.colour ?? (style.weight === 2 ? "#9198a1" : "#e6edf3")}"${style.weight === 1 ? ` font-weight="bold"` : ""}`
       const start = column
       column += text.length
-      return Array.from(text.matchAll(/[!-~]+( [!-~]+)*|\S+/g), ({ 0: words, index }) => {
+      return Array.from(text.matchAll(/[!-~]+( [!-~]+)*|[^\s!-~]+/g), ({ 0: words, index }) => {
         const place = `x="${(start + index + 2) * cell.width}" y="${(row + 1.5) * cell.height}" textLength="${words.length * cell.width}"`
         return `<text ${place} ${look}>${words.replaceAll("&", "&amp;").replaceAll("<", "&lt;")}</text>`
       })
@@ -42,13 +42,11 @@ ${texts.join("\n")}
 `
 }
 
-tmux("new-session", "-d", "-x", "80", "-y", "24", "-c", packageRoot, "env -u NO_COLOR npm start")
+tmux("new-session", "-d", "-x", "80", "-y", "28", "-c", packageRoot, "env -u NO_COLOR npm run tour")
 try {
-  await sees(/prover-2 +proves block \d+ +█{0,4}░.*earned \d/)
-  tmux("send-keys", "2", "t")
-  await sees(/█[^]*took over block[^]*your transfer in block \d+ is settled/)
+  await sees(/Act 2[^]*┏━{11}\d[^]*makes a proof for L1 +█/)
   const screen = tmux("capture-pane", "-p", "-e").trimEnd().split("\n")
-  writeFileSync(join(packageRoot, "docs/images/devnet.svg"), toSvg(screen.slice(screen.findIndex((line) => line.includes("lignum devnet")))))
+  writeFileSync(join(packageRoot, "docs/images/devnet.svg"), toSvg(screen.slice(screen.findIndex((line) => line.includes("lignum tour")))))
 } finally {
-  tmux("send-keys", "q")
+  tmux("send-keys", "C-c")
 }
