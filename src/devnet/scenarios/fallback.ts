@@ -5,8 +5,8 @@ import { Duration, Effect } from "effect"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"
 import { creditedIn, inWei, isA, mustHold, paced, type Scenario, scenarioParameters, splitOf } from "./Scenario.ts"
 
-/** Five idle hours become 30 seconds. */
-const parameters = scenarioParameters({ idleFallback: 30 })
+/** Five idle hours become 30 seconds. The first turn is long enough for its holder's proofs on a busy machine. */
+const parameters = scenarioParameters({ idleFallback: 30, turnLength: 120 })
 
 const configure = (config: DevnetConfig): DevnetConfig => ({
   ...config,
