@@ -175,7 +175,7 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
       withLog(given.json ? "Warn" : "Info", write),
       Effect.provideService(KillStops, hasKeys),
       Effect.flatMap((report) => report === undefined ? Effect.void : printReport(report, linesOf(report))),
-      Effect.tapErrorTag("ScenarioFailed", (failure) => exitIfStopped(stopped, failure))
+      Effect.tapErrorTag(["ScenarioFailed", "InvariantBroken", "ReportLate"], (failure) => exitIfStopped(stopped, failure))
     )
   )
 })

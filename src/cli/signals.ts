@@ -1,7 +1,8 @@
 /**
  * Handles the signals that tell a command to stop: SIGTERM and SIGINT (Ctrl-C).
  */
-import { Deferred, Duration, Effect, Fiber, Option } from "effect"
+import { Cause, Deferred, Duration, Effect, Exit, Fiber, Option } from "effect"
+import { exitCode as codeOf, reportFailure } from "../platform/process/RunMain.ts"
 import { toStderr } from "./log.ts"
 
 /** npm forwards a signal that the terminal has already sent to every process. The copy arrives within milliseconds. */
@@ -47,12 +48,11 @@ export const stoppable = <A, E, R>(program: (stopped: Effect.Effect<void>) => Ef
   })
 
 /**
- * Ends the process with the code 1 if a `stoppable` program was told to stop. Effect drops the failure of an interrupted
- * fiber, so the command would end with 0. Call it after the clean-up.
+ * Reports the failure of a `stoppable` program that was told to stop, and ends the process. Effect drops the failure of
+ * an interrupted fiber, so the command would end with 0. Call it after the clean-up.
  */
-export const exitIfStopped = (stopped: Effect.Effect<void>, { message }: Error): Effect.Effect<void> =>
-  Effect.map(Effect.timeoutOption(stopped, "1 milli"), (signal) => {
-    if (Option.isNone(signal)) return
-    toStderr(`lignum: ${message}`)
-    process.exit(1)
-  })
+export const exitIfStopped = Effect.fnUntraced(function*(stopped: Effect.Effect<void>, error: unknown): Effect.fn.Return<void> {
+  if (Option.isNone(yield* Effect.timeoutOption(stopped, "1 milli"))) return
+  yield* reportFailure("lignum")(Cause.fail(error))
+  process.exit(codeOf(Exit.fail(error)))
+})

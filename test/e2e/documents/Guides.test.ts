@@ -123,6 +123,11 @@ const shellBlocksOf = (page) => blocksIn(textOf(page)).filter(({ language }) => 
 const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsOf(text))
 
 describe("the guides", () => {
+  it("the README's test is one that runs", () => {
+    const [{ text }] = blocksIn(textOf("README.md")).filter(({ language }) => language === "ts")
+    expect(textOf("examples/testing/setting.test.ts")).toContain(text)
+  })
+
   it.each(Object.entries(followed))("%s has its commands where %s finds them", (guide, test) => {
     const name = guide.startsWith("examples/") ? `folder: "${guide.split("/")[1]}"` : guide
     expect(textOf(test)).toContain(name)
