@@ -100,7 +100,7 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
         expect(stage.events("purchase").length).toBe(5)
 
         yield* rig.addBlocks(40)
-        const isSpent = Effect.map(alarmsOf(node), (all) => all.some(({ cause }) => cause._tag === "ProofBudgetSpent"))
+        const isSpent = Effect.map(alarmsOf(node), (all) => all.some(({ code }) => code === "ProofBudgetSpent"))
         yield* Effect.andThen(rig.until("the budget is spent", isSpent, "10 minutes"), Effect.sleep("30 seconds"))
         expect(chargedBy(stage.events("purchase"))).toBeLessThanOrEqual(budget)
         expectOnceEach(stage.events("purchase"))
