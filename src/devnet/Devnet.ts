@@ -84,7 +84,9 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
   const proofs = yield* prepareProofs({ ...asked, keys })
   if (asked.proverCommand !== undefined) yield* ExternalProver.find(asked.proverCommand)
   const database = isSpread(asked, 0) ? yield* openDatabase(asked, folder) : undefined
-  const operators = yield* Effect.forEach(asked.operators, (_, index) => connectOperator(asked, folder, index, index === 0 ? database?.url : undefined))
+  const operators = yield* Effect.forEach(asked.operators, (_, index) => {
+    return connectOperator({ ...asked, keys }, folder, index, index === 0 ? database?.url : undefined)
+  })
   const door = asked.rpcPort === undefined ? undefined : yield* Effect.provideContext(openRpcDoor(asked.rpcPort), operators[0]!.node)
   const signals = makePriceSignals(asked.parameters)
   const brake = makeBrake(asked)

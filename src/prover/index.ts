@@ -2,6 +2,7 @@
  * `lignum/prover`: runs a prover's node in a program of its own, which may bring its own proof system, and
  * offers the roles of that node, or of a running one, as services.
  */
+export type { Quote } from "../domain/fees/Quote.ts"
 export { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 export { runMain } from "../platform/process/RunMain.ts"
 export {
@@ -21,7 +22,17 @@ export type { ProverStatus } from "./api/sections.ts"
 export { connectToNode, type NodeLocation } from "./connectToNode.ts"
 export type { NodeOptions } from "./node/buildNode.ts"
 export { Prover, type ProverConfig, ProverFailed } from "./Prover.ts"
-export { CheckpointWatcher, FeeController, NodeLost, type NodeRoles, ProverPool, RewardAuditor, Settler, TreePlanner } from "./public/PublicRoles.ts"
+export {
+  CheckpointWatcher,
+  FeeController,
+  NodeLost,
+  type NodeRoles,
+  ProverPool,
+  QuoteRefused,
+  RewardAuditor,
+  Settler,
+  TreePlanner
+} from "./public/PublicRoles.ts"
 export { OfferFailed } from "./public/PublicRpcs.ts"
 export { SecretRefused } from "./public/RemoteLine.ts"
 export { type JoiningHost, runHost } from "./runHost.ts"

@@ -30,6 +30,10 @@ test("each role tells its state and its changes, and answers a quote and a claim
   const { fee, maxProverFee } = yield* fees.quote({ proverGas: 1_000n, blocks: 10 })
   assert.strictEqual(fee, 1_000n * (yield* rollup.head).proverPrice)
   assert.isTrue(maxProverFee > fee)
+  for (const wrong of [{ blocks: 0 }, { blocks: 1.5 }, { blocks: 1_001 }, { proverGas: -1n }, { proverGas: 2n ** 32n }, { proverGas: 1 }]) {
+    assert.instanceOf(yield* Effect.flip(fees.quote({ proverGas: 1n, blocks: 1, ...wrong })), Public.QuoteRefused)
+  }
+  assert.instanceOf(yield* Effect.flip(planner.offer({})), ProofInvalid)
   assert.deepStrictEqual([earnings.claimed, earnings.claimable > 0n], [0n, true])
   yield* auditor.claim
   yield* TestClock.adjust("1 minute")

@@ -84,6 +84,7 @@ const hintForUnknown = (root: SchemaAST.AST, path: Path): string => {
     return elsewhere[0] === typed ? "; it belongs outside this section" : `; it belongs at \`${elsewhere[0]}\``
   const meant = nearest(typed, names)
   if (meant !== undefined) return `; did you mean \`${meant}\`?`
+  if (elsewhere.length === 2 && !elsewhere.includes(typed)) return `; it belongs at \`${elsewhere.join("` or `")}\``
   return names.length === 0 ? "" : `; the fields here are ${names.join(", ")}`
 }
 

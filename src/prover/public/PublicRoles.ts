@@ -5,16 +5,23 @@
  */
 import { Context, Effect, Option, Schema, Stream } from "effect"
 import type { Quote } from "../../domain/fees/Quote.ts"
-import type { Proof } from "../../domain/Proof.ts"
+import { Proof } from "../../domain/Proof.ts"
 import { loadFile } from "../../proofs/ProofFiles.ts"
-import type { ProofInvalid } from "../../proofs/ProofSystem.ts"
+import { ProofInvalid } from "../../proofs/ProofSystem.ts"
 import type { PriceSection, SettlingSection, WorkSection } from "../api/NodeState.ts"
-import type { AuditorState, OfferFailed, PlannerState, PublicCalls, QuoteRequest, WatcherState } from "./PublicRpcs.ts"
+import { type AuditorState, type OfferFailed, type PlannerState, type PublicCalls, QuoteRequest, type WatcherState } from "./PublicRpcs.ts"
 
 /** The node has stopped, or could not be reached in time. A claim or an offer may still have reached it. */
 export class NodeLost extends Schema.TaggedError<NodeLost>()("NodeLost", { reason: Schema.String }) {
   override get message(): string {
     return `the node does not answer (${this.reason}): check that it runs, and that this program has its address`
+  }
+}
+
+/** The request for a quote is out of range. */
+export class QuoteRefused extends Schema.TaggedError<QuoteRefused>()("QuoteRefused", {}) {
+  override get message(): string {
+    return "there is no quote for this request: give `proverGas` as a bigint from 0 to 2^32 - 1, and 1 to 1,000 whole `blocks`"
   }
 }
 
@@ -47,7 +54,7 @@ export class ProverPool extends Context.Service<ProverPool, Role<typeof WorkSect
 
 interface Pricing extends Role<typeof PriceSection.Type> {
   /** A transaction's fee, and the cap to sign so that the transaction stays valid for some blocks. */
-  readonly quote: (request: typeof QuoteRequest.Type) => Effect.Effect<Quote, NodeLost>
+  readonly quote: (request: typeof QuoteRequest.Type) => Effect.Effect<Quote, QuoteRefused | NodeLost>
 }
 
 /** Follows the price of proving, and votes on L1 to raise it. */
@@ -59,7 +66,8 @@ export class Settler extends Context.Service<Settler, Role<typeof SettlingSectio
 interface Auditing extends Role<typeof AuditorState.Type> {
   /**
    * Asks the node to claim its credit, however small it is. L1 pays the account's usual receiver. The call does not
-   * wait for L1, and the state's `claiming` tells what becomes of the claim.
+   * wait for L1, and the state's `claiming` tells what becomes of the claim. If the node or this role restarts before
+   * it has signed the claim, it forgets the request. So ask again if `claimed` does not grow.
    */
   readonly claim: Effect.Effect<void, NodeLost>
 }
@@ -85,17 +93,19 @@ export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRo
     changes: Stream.changes(follow(changes))
   })
   const offer = Effect.fnUntraced(function*(proof: Proof) {
+    if (!Schema.is(Proof)(proof)) return yield* new ProofInvalid({ reason: "it is no instance of the class `Proof`" })
     const file = proof.files?.length === 1 ? { file: yield* loadFile(proof) } : {}
     return yield* call(calls.offer({ proof, ...file }))
+  })
+  const quote = Effect.fnUntraced(function*(request: typeof QuoteRequest.Type) {
+    if (!Schema.is(QuoteRequest)(request)) return yield* new QuoteRefused()
+    return yield* call(calls.quote(request))
   })
   return Context.mergeAll(
     Context.make(CheckpointWatcher, roleOf(calls.watcherChanges())),
     Context.make(TreePlanner, { ...roleOf(calls.plannerChanges()), offer }),
     Context.make(ProverPool, roleOf(calls.poolChanges())),
-    Context.make(FeeController, {
-      ...roleOf(calls.feeChanges()),
-      quote: (request) => Effect.suspend(() => call(calls.quote(request)))
-    }),
+    Context.make(FeeController, { ...roleOf(calls.feeChanges()), quote }),
     Context.make(Settler, roleOf(calls.settlerChanges())),
     Context.make(RewardAuditor, { ...roleOf(calls.auditorChanges()), claim: call(calls.claim()) })
   )

@@ -151,7 +151,8 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
     ["data", "$DATA/prover", /only ~ and \$HOME are expanded/],
     ["data", "~ada/prover", /only ~ and \$HOME are expanded/],
     ["data", "C:\temp\new", /control characters/],
-    ["dailyBudget", "1 ETH", /no such field; it belongs at `settling\.dailyBudget`/]
+    ["dailyBudget", "1 ETH", /no such field; it belongs at `buying\.dailyBudget` or `settling\.dailyBudget`/],
+    ["patience", "1 minute", /no such field; it belongs at `settling\.patience`/]
   ])("%s: %j", async (name, value, cause) => {
     const text = JSON.stringify(having(name, value), null, 2)
     const line = text.split("\n").findIndex((each) => each.includes(`"${name.split(".").at(-1)}":`)) + 1
