@@ -141,7 +141,7 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
       const unanswered = yield* Effect.forkChild(attempt(witnesses[0]))
       yield* stage.seen("request", 2)
       yield* Fiber.interrupt(unanswered)
-      expect(yield* counted).toBe(0n)
+      yield* until("an order without an answer costs nothing", Effect.map(counted, (wei) => wei === 0n))
       for (const fault of ["hold-request_proof", "no-bids"]) stage.clear(fault)
       yield* Effect.sleep("3 seconds")
       expect(stage.events("purchase")).toEqual([])
