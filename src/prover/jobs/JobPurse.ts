@@ -51,6 +51,7 @@ export const purseOf = Effect.fnUntraced(function*(
   })
 
   const correct = Effect.fnUntraced(function*(text: string | undefined, cost: bigint) {
+    if (latest === undefined && text === undefined && cost === 0n) return
     const purchase = latest?.text === undefined ? next(text, cost) : { ...latest, text: text ?? latest.text, cost }
     if (purchase.number === latest?.number && purchase.text === latest.text && cost === latest.cost) return
     yield* book.put(purchase)
