@@ -138,7 +138,7 @@ const makeRunFolder = Effect.fnUntraced(function*(top: string, choices: Choices)
   return folder
 })
 
-/** The team may have edited the folder of an earlier run. */
+/** Keeps a folder that exists, because the team may have edited it. */
 const provideStandIn = (folder: string) => existsSync(folder) ? Effect.succeed(folder) : writeMockKeys(folder)
 
 export const writeRun = Effect.fnUntraced(function*(

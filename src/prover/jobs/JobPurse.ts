@@ -43,7 +43,7 @@ export const purseOf = Effect.fnUntraced(function*(
         return void (latest = purchase)
       case "TooDear":
       case "OverBudget":
-        // That is no failure of the job. Whoever needs it asks again when it is affordable.
+        // That is no failure of the job. The planner or the settler asks again when the proof is affordable.
         return yield* Effect.andThen(jobs.cancel([job], explainDeclined(verdict)), Effect.never)
       default:
         return yield* new ProvingFailed({ subject, retry: true, ...refusals[verdict._tag] })
