@@ -5,10 +5,11 @@ import { HttpClient } from "effect/http"
 import { keccak256 } from "viem/utils"
 import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../../src/chains/ledger/RemoteLedger.ts"
+import { upgradeKeys } from "../../../src/laboratory/Faults.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import { modelVerifyingKeys } from "../../../src/laboratory/ModelProofs.ts"
-import { makeOperator } from "../../../src/laboratory/Simulation.ts"
+import { makeOperator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
 import { ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
 import { partsFrom } from "../../../src/prover/witnesses/LedgerParts.ts"
@@ -19,7 +20,7 @@ import { PosterParty } from "../../laboratory/universe/rollup/PosterParty.ts"
 import { ProverParty } from "../../laboratory/universe/rollup/ProverParty.ts"
 import { copyFiles, ValidatorParty } from "../../laboratory/universe/rollup/ValidatorParty.ts"
 import { headIn, openWorld, otherTerms, seats, successionDelay } from "../../laboratory/universe/rollup/World.ts"
-import { keysAfter, upgradeKeys } from "../../laboratory/universe/Upgrade.ts"
+import { keysAfter } from "../../laboratory/universe/Upgrade.ts"
 import { accountOf } from "../../laboratory/universe/World.ts"
 
 /** `execute` stands in for the proven program. It gets a batch's header, and the ledger. */
@@ -72,7 +73,7 @@ test("the program does not know a hard fork: settling pauses until the upgrade, 
   assert.include(log(), "unknown opcode")
 
   const upgrade = { at: 360 }
-  yield* Effect.provideService(upgradeKeys(upgrade), ModelChain, world.l1)
+  yield* Effect.provideService(upgradeKeys(simulatedAccount(1_000), keysAfter(upgrade)), ModelChain, world.l1)
   yield* prover.restart(Effect.sync(() => keys = keysAfter(upgrade)))
   yield* untilSettled(world, 6)
 })
