@@ -18,7 +18,9 @@ const patience = defaulting(PositiveDuration, usualPatience)
 
 const OfNode = Schema.Struct({
   host: defaulting(Address.fields.host, "127.0.0.1"),
-  port: Address.fields.port,
+  port: Address.fields.port.check(
+    Schema.makeFilter((port) => port > 0 || "the port that the node has chosen, from `rpc.json` in its data folder")
+  ),
   secretFile: Schema.String,
   patience
 })

@@ -3,7 +3,7 @@ import { assert } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { BlockWitness, Leaf, Proof, Statement } from "../../src/domain/index.ts"
-import { ProofFiles } from "../../src/proofs/ProofFiles.ts"
+import { describeFile, ProofFiles } from "../../src/proofs/ProofFiles.ts"
 import * as Public from "../../src/prover/index.ts"
 import { hashAndProver, systemOf, test } from "./testKit.ts"
 
@@ -59,6 +59,19 @@ test("a role's state outlasts its crash, a stream outlasts a short stop, and a l
   for (const error of yield* Fiber.joinAll([following, asking])) assert.instanceOf(error, NodeLost)
 })
 
+test("a slow reader skips to the newest state, and then learns that the node is lost", function*(rollup) {
+  const alice = yield* rollup.startProver("alice")
+  const heads = []
+  const read = ({ head }) => Effect.andThen(Effect.sync(() => heads.push(head.number)), Effect.sleep("3 minutes"))
+  const reading = yield* Effect.forkChild(Effect.flip(Stream.runForEach((yield* roleOf(alice, TreePlanner)).changes, read)))
+  for (let block = 1; block <= 20; block++) yield* Effect.andThen(TestClock.adjust("2 seconds"), rollup.makeBlocks(1))
+  yield* TestClock.adjust("5 seconds")
+  yield* alice.stop
+  yield* TestClock.adjust("7 minutes")
+  assert.deepStrictEqual(heads, [0, 20])
+  assert.instanceOf(yield* Fiber.join(reading), NodeLost)
+})
+
 const large = (statement) => hashAndProver(statement).padEnd(20_000, "0")
 
 for (const [size, proofOf] of [["small", hashAndProver], ["large", large]]) {
@@ -91,6 +104,10 @@ for (const [size, proofOf] of [["small", hashAndProver], ["large", large]]) {
     if (size === "large") {
       assert.match((yield* refusalOf({ system: "other" }, new Uint8Array(3))).message, /its file is not the one that it names/)
       assert.match((yield* refusalOf({ files: [...proofs[0].files, ...proofs[1].files] })).message, /one by one/)
+      const file = new Uint8Array(20_001)
+      assert.match((yield* refusalOf({ files: [describeFile(file)] }, file)).message, /20001 bytes, and other provers accept at most 20000/)
+    } else {
+      assert.match((yield* refusalOf({ bytes: `0x${"00".repeat(70_000)}` })).message, /fits into no message/)
     }
 
     assert.deepStrictEqual(yield* Effect.forEach([...proofs, proofs[0]], (proof) => planner.offer(proof)), [true, true, true, true, false])

@@ -1,7 +1,7 @@
 /**
  * A node's roles as services for programs. They offer what a tool needs, and none of the calls between the roles.
  *
- * Amounts are wei, and times are milliseconds since 1970.
+ * Amounts are wei, and times are milliseconds since 1970. Sentences such as `activity` are for people, and may change.
  */
 import { Context, Effect, Option, Schema, Stream } from "effect"
 import type { Quote } from "../../domain/fees/Quote.ts"
@@ -9,6 +9,7 @@ import { Proof } from "../../domain/Proof.ts"
 import { loadFile } from "../../proofs/ProofFiles.ts"
 import { ProofInvalid } from "../../proofs/ProofSystem.ts"
 import type { PriceSection, SettlingSection, WorkSection } from "../api/NodeState.ts"
+import { maxMessageBytes } from "../gossip/Messages.ts"
 import { type AuditorState, type OfferFailed, type PlannerState, type PublicCalls, QuoteRequest, type WatcherState } from "./PublicRpcs.ts"
 
 /** The node has stopped, or could not be reached in time. A claim or an offer may still have reached it. */
@@ -94,6 +95,10 @@ export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRo
   })
   const offer = Effect.fnUntraced(function*(proof: Proof) {
     if (!Schema.is(Proof)(proof)) return yield* new ProofInvalid({ reason: "it is no instance of the class `Proof`" })
+    // A message has the bytes as the same hexadecimal text.
+    if (proof.bytes.length > maxMessageBytes) {
+      return yield* new ProofInvalid({ reason: "it fits into no message to peers: give its proof system `maxProofBytes`" })
+    }
     const file = proof.files?.length === 1 ? { file: yield* loadFile(proof) } : {}
     return yield* call(calls.offer({ proof, ...file }))
   })

@@ -43,7 +43,7 @@ export const QuoteRequest = Schema.Struct({
 /** The node could not judge or keep a proof. That says nothing about the proof. */
 export class OfferFailed extends Schema.TaggedError<OfferFailed>()("OfferFailed", { reason: Schema.String }) {
   override get message(): string {
-    return `the node has not taken the proof, because ${this.reason}: offer it again later`
+    return `the node has not taken the proof, because ${this.reason}: offer it again later, if its blocks are the rollup's`
   }
 }
 

@@ -91,7 +91,9 @@ export const openLine = Effect.fnUntraced(function*(
     },
     follow: <A>(changes: Stream.Stream<A>) => {
       const untilBroken = Stream.catchCauseIf(changes, isBroken, (cause) => Stream.fail(notAnswered(cause)))
-      return retryStream(Stream.unwrap(Effect.as(reach, untilBroken)), again) as Stream.Stream<A, NodeLost>
+      const lasting = retryStream(Stream.unwrap(Effect.as(reach, untilBroken)), again) as Stream.Stream<A, NodeLost>
+      // All calls share one connection, which the RPC client stops reading while a stream's reader is behind.
+      return Stream.buffer(lasting, { capacity: 1, strategy: "sliding" })
     }
   }
 })

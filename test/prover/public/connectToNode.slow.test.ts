@@ -60,6 +60,7 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
         [{ ...rpc, secretFile: at("absent") }, ConfigurationUnusable, /absent: .*does not exist/],
         [{ ...rpc, secret: "0x" }, ConfigurationUnusable, /secret: there is no such field/],
         [{ ...rpc, patience: "0" }, ConfigurationUnusable, /patience/],
+        [{ ...rpc, port: 0 }, ConfigurationUnusable, /port: .*`rpc.json`/],
         [undefined, ConfigurationUnusable, /options of `connectToNode`/],
         [{ ...rpc, ...old.address, patience: "2 seconds" }, NodeLost, /too old for version 1 of the public calls/]
       ]

@@ -28,6 +28,7 @@ import { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { Proof, ProofSystemId, Statement } from "../../../domain/Proof.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { tooLarge } from "../../../proofs/ProofFiles.ts"
 import { ProofInvalid, ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { ProvingHost } from "../../jobs/ProvingWorker.ts"
 import { Deadline } from "../../rpc/Deadline.ts"
@@ -189,6 +190,8 @@ export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof T
       return TreePlanner.of({
         offer: Effect.fn("TreePlanner.offer")(function*({ proof }) {
           if (!(yield* wants(planning, proof.statement))) return false
+          const refusal = tooLarge(proof.files?.[0].size ?? 0, proofs.maxProofBytes ?? 0)
+          if (refusal !== undefined) return yield* new ProofInvalid({ reason: refusal })
           yield* orNotStored(Effect.andThen(proofs.verify(proof), store.putProof(proof)))
           return yield* planning.keep(proof, false)
         }),

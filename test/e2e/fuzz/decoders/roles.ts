@@ -7,8 +7,10 @@ import { BlockNumber, ProverPrice } from "../../../../src/domain/Amount.ts"
 import { BlockRef } from "../../../../src/domain/Block.ts"
 import { Proof } from "../../../../src/domain/Proof.ts"
 import { Jobs } from "../../../../src/prover/jobs/Jobs.ts"
+import { keepViews } from "../../../../src/prover/node/KeptViews.ts"
 import { NodeService, setCosts } from "../../../../src/prover/node/NodeService.ts"
 import { serveNode } from "../../../../src/prover/node/ProverNode.ts"
+import { servePublic } from "../../../../src/prover/public/PublicAnswers.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { RoleTransport, type ServiceName } from "../../../../src/prover/rpc/RoleTransport.ts"
 import { Database } from "../../../../src/prover/store/Database.ts"
@@ -40,6 +42,11 @@ const callsOf = (proofs: ReadonlyArray<Proof>): ReadonlyArray<readonly [ServiceN
     ["prover-pool", "asked"],
     ["prover-pool", "settled", { upTo: 0 }],
     ["prover-pool", "changes"],
+    ["public-v1", "offer", { proof: encode(proofs[41]!) }],
+    ["public-v1", "offer", { proof: encode(proofs[42]!), file: "AAEC" }],
+    ["public-v1", "quote", { proverGas: "16000", blocks: 10 }],
+    ["public-v1", "plannerChanges"],
+    ["public-v1", "claim"],
     ...proofs.slice(0, 40).map((proof) => ["tree-planner", "offer", { proof: encode(proof) }] as const),
     ["tree-planner", "hint", { hint: { prover: accountOf(2), capacity: 2, atoms: [{ from: 1, to: 2 }], issuedAt: 0, expiresAt: 1e9 } }],
     ["tree-planner", "proveAgain", { block: first, system: "groth16" }],
@@ -82,7 +89,9 @@ export const roleRequest: Decoder = {
       Context.add(RoleTransport, transport)
     )
     const service = yield* Effect.provideContext(NodeService.make({ account: operator.account, chainId: 31337n }, supervisor, setCosts(costs)), whole)
-    yield* Effect.provideContext(Layer.build(serveNode), Context.add(whole, NodeService, service))
+    const clients = Context.add(Context.merge(operator.ports, whole), NodeService, service)
+    yield* Effect.provideContext(Layer.build(serveNode), clients)
+    yield* Effect.provideContext(servePublic(yield* keepViews(Effect.succeed(clients))), clients)
     const request = (id: number, tag: string, payload: unknown) => ({ _tag: "Request", id: String(id), tag, payload, headers: [] })
     const calls = callsOf(proofs).map(([to, tag, payload = null]): readonly [string, ...ReadonlyArray<unknown>] => [to, request(1, tag, payload)])
     // Many calls at once, each of which takes much work once proofs were offered.
