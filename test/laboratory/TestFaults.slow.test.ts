@@ -1,7 +1,7 @@
 /** What can go wrong in a rollup of `lignum/testing`. */
 import { assert, describe } from "@effect/vitest"
 import { Cause, Effect, Layer } from "effect"
-import { TestClock } from "effect/testing"
+import { TestClock, TestConsole } from "effect/testing"
 import { TestRollup } from "../../src/testing/index.ts"
 import { hashAndProver, systemOf, test } from "./testKit.ts"
 
@@ -30,6 +30,7 @@ describe("ST-3: a forged proof earns nothing", () => {
     assert.strictEqual(yield* settle(rollup, "5 minutes"), 4)
     // L1 may still pay Mallory for submitting Alice's proofs.
     assert.strictEqual((yield* rollup.creditOf(mallory)).leaf, 0n)
+    assert.include((yield* TestConsole.logLines).join(), "L1 may trust this prover's own verifier")
   })
 })
 
@@ -37,6 +38,7 @@ test("a prover with another program for the rollup's proofs is paid", function*(
   const bob = yield* rollup.startProver("bob", { proofSystem: systemOf(hashAndProver, { time: "1 second" }) })
   assert.strictEqual(yield* settle(rollup, "1 minute"), 4)
   assert.isTrue((yield* rollup.creditOf(bob)).leaf > 0n)
+  assert.match((yield* Effect.flip(rollup.startProver("carol", { provingTime: "1 hour" }))).message, /a slower `proofSystem`/)
 }, { proofSystem: honest })
 
 test("a partition keeps a prover's proofs from the others until it heals", function*(rollup) {

@@ -3,7 +3,7 @@
  */
 import { type Duration, Effect, type Layer, Scope } from "effect"
 import type { L1 } from "../../chains/l1/L1.ts"
-import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import type { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { layer as modelledLayer, modelProofSystems, modelVerifyingKeys } from "../ModelProofs.ts"
 import { judgedBy, type System, testSystem } from "./OwnProofs.ts"
@@ -29,10 +29,18 @@ interface Choices<E> {
 /** Installs the prover's own system if it has one, with the keys that L1 takes now. */
 export const install = Effect.fnUntraced(function*<E>(
   { mergeTime, releases, terms }: TestWorld,
-  { name, proofSystem, provingTime = "10 seconds", workers }: Choices<E>
+  { name, proofSystem, provingTime, workers }: Choices<E>
 ): Effect.fn.Return<Installation, ConfigurationUnusable | E, Scope.Scope> {
   const scope = yield* Effect.scope
-  const time = yield* durationOf("provingTime", provingTime)
+  const hasRollupSystem = (yield* releases.newest).proofSystem !== undefined
+  if (hasRollupSystem && provingTime !== undefined) {
+    const reason = "it sets only the modelled proof system's time, so give this prover a slower `proofSystem` instead"
+    return yield* new ConfigurationUnusable({ path: "the option `provingTime`", reason })
+  }
+  if (!hasRollupSystem && proofSystem !== undefined) {
+    yield* Effect.logWarning("L1 may trust this prover's own verifier: give `TestRollup.layer` the rollup's `proofSystem`")
+  }
+  const time = yield* durationOf("provingTime", provingTime ?? "10 seconds")
   const own = proofSystem && (yield* buildSystem(proofSystem))
   const machines = { seed: name, capacity: workers, blockTime: () => time, maxLeaves: maxBlocksIn(terms) }
 
