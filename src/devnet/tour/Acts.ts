@@ -79,10 +79,13 @@ const redundancy: Act = {
     "L1 pays for that, to keep a spare prover in business.",
   play: Effect.fnUntraced(function*({ devnet, nameOf, onL1, provers, say, skip, start }, showTree) {
     const past = yield* onL1((events) => events)
-    // A second proof earns nothing for its prover's own blocks.
-    const opened = past.filter(isA("RedundancyOpened")).findLast(({ holder, provers }) => provers.some((prover) => prover !== holder))
-    const update = past.filter(isA("StateUpdated")).find(({ to }) => to.hash === opened?.to)
+    // The hours of all earlier updates are over.
+    const update = past.findLast(isA("StateUpdated"))
+    const opened = past.filter(isA("RedundancyOpened")).find(({ to }) => to === update?.to.hash)
     if (opened === undefined || update === undefined) return Result.fail("L1 has chosen no prover for a second proof")
+    if (opened.provers.every((prover) => prover === opened.holder)) {
+      return Result.fail("L1 has chosen the prover of all those blocks, whose second proof would earn nothing")
+    }
     // The last act's turn must end, or its holder would not wait for the vote.
     const { turnLength } = devnet.config.parameters
     yield* say(`L1 has chosen ${nameOf(opened.holder)}. The tour moves L1's clock by ${spanText(1_000 * turnLength)}, and starts the stopped provers.`)
