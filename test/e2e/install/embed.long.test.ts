@@ -67,6 +67,8 @@ it.live("two nodes in one process settle a devnet's blocks, and the process ends
     for (const [i, name] of ["0.key", "1.key", "l1.key"].entries()) {
       writeFileSync(join(project, name), Redacted.value(operatorAccount(i).privateKey), { mode: 0o600 })
     }
+    // Without bonds, the nodes ignore each other's hints, and the first one wins every block.
+    yield* Effect.promise(() => shell.run("for i in 0 1; do npx lignum register --join join.json --data data-$i --l1-key-file $i.key; done"))
     writeFileSync(join(project, "two.mts"), twoNodes(yield* freePorts(2)))
     const nodes = JSON.parse(yield* Effect.promise(() => shell.run("node two.mts")))
     assert.deepStrictEqual(nodes.map(({ peers, tip }) => [peers, tip > 0]), [[1, true], [1, true]])
