@@ -69,7 +69,7 @@ export class ChecksFailed extends Schema.TaggedError<ChecksFailed>()("ChecksFail
   cure: Schema.UndefinedOr(Schema.String)
 }) {
   override get message() {
-    return `${this.failed === 1 ? "1 check" : `${this.failed} checks`} failed: correct the first one, and check again. The rules are in ${this.document}.` +
+    return `${this.failed === 1 ? "1 check" : `${this.failed} checks`} failed: correct the first one, and check again. See ${this.document}.` +
       (this.cure === undefined ? "" : `\nFirst: ${this.cure}`)
   }
 }

@@ -21,13 +21,7 @@ interface Report {
   readonly checks: ReadonlyArray<{ readonly subject: string; readonly result: string; readonly reason?: string; readonly rule?: string }>
 }
 
-describe("docs/rollup/deployment.md", () => {
-  const document = readFileSync(new URL("../../../docs/rollup/deployment.md", import.meta.url), "utf8")
-
-  it("has the rules that the check quotes", () => {
-    for (const rule of Object.values(deploymentRules)) assert.include(document.replace(/\s+/g, " "), rule)
-  })
-
+describe("docs/rollup/fields.md", () => {
   it("lists every field of rollup.json", () => {
     const fields = readFileSync(new URL("../../../docs/rollup/fields.md", import.meta.url), "utf8")
     const listed = [...fields.matchAll(/^\| (`.*?) \|/gm)].map(([, names]) => names).join()

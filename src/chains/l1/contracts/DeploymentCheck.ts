@@ -40,7 +40,7 @@ export interface Expected {
   readonly office?: Address | undefined
 }
 
-/** The sentences of `docs/rollup/deployment.md` that a deployment can break. */
+/** The rules that a deployment can break. The check prints each beside its fault. */
 export const deploymentRules = {
   chain: "The chain id of L1 is the one in the file.",
   contracts: "Each address in the file has a contract.",
