@@ -39,6 +39,12 @@ describe("lignum simulate", () => {
     )
   })
 
+  it("warns of a lead time as `deploy` does", async () => {
+    const led = written("led.json", { ...rollup, market: { highestBaseFee: "100 gwei", ledRuns: true, leadTime: "2 minutes" } })
+    const { stdout } = await lignumHere(["simulate", "--config", led, "--duration", "10 minutes"])
+    expect(stdout.replace(/\s+/g, " ")).toContain("With these rules, the lead time can end before a run is complete")
+  })
+
   it("takes a scenario whose files lie beside it, and prints JSON", async () => {
     mkdirSync(join(folder, "study"))
     written("study/fees.csv", "time,base_fee_gwei\n2024-03-02,0.1\n2024-03-03,50\n")

@@ -5,6 +5,7 @@ import { Effect, Struct } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type LiveLimit, liveUpTo, paysUpTo, usualMarket } from "../../domain/fees/Liveness.ts"
 import type { SizingReview } from "../../rollup/config/SizingReview.ts"
+import { sharingWarnings } from "../../rollup/deploy/MarketSummary.ts"
 import { forecastRollup, type RollupForecast } from "../../rollup/forecast/Forecast.ts"
 import { adviceOn, allowedWait, type Change, hourlyFees, isLate, losesMoney, meanOf } from "./Advice.ts"
 import type { Outcome, Sample } from "./Books.ts"
@@ -59,6 +60,8 @@ export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
   readonly obstacle: string | null
   /** With a source: what its sizes lead to, as `deploy` prints it. */
   readonly sizing?: Pick<SizingReview, "facts" | "warnings">
+  /** Why the rule that divides the work would not work well, as `deploy` warns. */
+  readonly sharingWarnings: ReadonlyArray<string>
   /** As `deploy` would print it at the mean base fee of the first case. */
   readonly forecast: Omit<RollupForecast, "sizing">
   /** With two L1 providers for each node, as in the runs, and with one. */
@@ -133,6 +136,7 @@ export const runStudy = Effect.fnUntraced(function*(
   const [terms, racers, [{ costOf, speed }]] = [livenessTermsOf(market), racerCount(market), market.groups]
   const provingCost = costOf(market.usualTime + market.mergeTime, 0)
   const obstacle = obstacleOf(market) ?? null
+  const encodeTime = 1_000 * (market.encodeTime ?? 0)
   const limitWith = (confirmsEarnings: boolean): LiveLimit => {
     return { ...liveUpTo({ ...terms, confirmsEarnings }, racers), ...obstacle === null ? {} : { baseFee: 0n } }
   }
@@ -149,6 +153,7 @@ export const runStudy = Effect.fnUntraced(function*(
     hasRelay: market.hasRelay,
     obstacle,
     ...market.sizing && { sizing: Struct.pick(market.sizing, ["facts", "warnings"]) },
+    sharingWarnings: sharingWarnings({ ...setting.terms, parameters: market.rollup.parameters }, encodeTime),
     forecast: yield* forecastFor(setting, market),
     liveUpTo: limitWith(true),
     liveWithOneProvider: limitWith(false),

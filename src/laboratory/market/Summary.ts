@@ -90,6 +90,7 @@ export const limitsOf = (answer: Answer): ReadonlyArray<string> => {
     `A run of ${timeOf(seconds)} can end before a backlog shows, or a daily budget runs out.`,
     ...liveLines(answer),
     ...(answer.sizing?.warnings ?? []).map((warning) => `With these sizes, ${warning}.`),
+    ...answer.sharingWarnings.map((warning) => `With these rules, ${warning}.`),
     ...answer.forecast.warnings.map((warning) => `${warning}.`),
     ...headroomLines(answer),
     paysUpTo === 0n
