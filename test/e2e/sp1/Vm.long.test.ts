@@ -18,8 +18,8 @@ it.live.skipIf(!hasGo || !canBuildSp1())("agrees with geth on each precompile, a
     yield* Effect.promise(() => callPrecompiles(geth).then(() => makeAwkwardBlocks(geth)))
     const { programs } = geth
     const keys = programs.at("keys")
-    makeKeys(keys, "evm", "--quick", "--genesis", programs.at("genesis.json"))
-    // Up to version 0.4.0, a key folder did not name its dry run.
+    // Up to version 0.4.0, a key folder allowed no surcharge, and did not name its dry run.
+    makeKeys(keys, "evm", "--quick", "--no-schedule", "--genesis", programs.at("genesis.json"))
     const { dryRun, ...older } = JSON.parse(programs.read("keys/sp1.json"))
     assert.strictEqual(dryRun, "evm-dry-run")
     programs.write("keys/sp1.json", older)
