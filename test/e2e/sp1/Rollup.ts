@@ -139,7 +139,9 @@ class Rollup {
       await sleep(3_000)
       this.showLogs(({ code, level }) => level !== "INFO" || code === "TransactionConfirmed")
       const tip = await this.tip()
-      if (tip > 0 && (await (await fetch(`${this.ledger}/witness?block=${tip}`)).json()).data.to >= height) return
+      // The validator refuses for a moment if L1 takes a cut that it has already replaced by a longer batch (CP-6).
+      const { data } = await (await fetch(`${this.ledger}/witness?block=${tip}`)).json()
+      if (data?.to >= height) return
     }
     assert.fail(`L1 has not settled geth's block ${height} in half an hour`)
   }
