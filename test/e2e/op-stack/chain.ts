@@ -63,7 +63,8 @@ const rollupConfigOf = (origin, genesis, { portal, system }, blockSeconds) => ({
       batcherAddr: batcher.account.address,
       gasLimit,
       overhead: zeroHash,
-      scalar: concat(["0x01", toHex(1, { size: 27 }), toHex(1, { size: 4 })])
+      // An idle L1's base fee falls to 7 wei, at which small scalars would round the fee for its data to 0.
+      scalar: concat(["0x01", toHex(1_000_000, { size: 27 }), toHex(5_000, { size: 4 })])
     }
   },
   ...atGenesis("_time", [...opForks, "delta"]),
