@@ -175,7 +175,7 @@ test("the genesis check refuses unknown rules, and an account with only storage"
   for (const name of ["qbft", "clique", "zeroBaseFee", "contractSizeLimit", "ramanujanBlock", "allowWithdrawals", "bogotaTime", "hegotaTime"]) {
     assert.include(yield* refusalOf({ config: { ...config, [name]: 1 } }), `\`config.${name}\` is unknown`)
   }
-  assert.include(yield* refusalOf({ config: { ...config, amsterdamTime: 0 } }), "not numbers in order")
+  assert.include(yield* refusalOf({ config: { ...config, amsterdamTime: 0 } }), "`config.osakaTime` must be a number")
   const withAccount = (fields) => ({ config, alloc: { "0x01": { storage: { [pad("0x01")]: pad("0x01") }, ...fields } } })
   for (const fields of [{}, { nonce: "0x00", code: "0x" }, { nonce: 0 }, { storage: undefined, Storage: { "0x01": "0x01" } }]) {
     assert.include(yield* refusalOf(withAccount(fields)), "EIP-7610")
@@ -196,4 +196,14 @@ test("the genesis check warns of numbers that could overflow, and of a blob sche
   assert.include(yield* warningsOf({ alloc: { "0x01": { nonce: toHex(2n ** 63n) } } }), "nonce of 2^63")
   assert.include(yield* warningsOf(scheduled(blobs(9, 12))), "keeps Prague's schedule")
   assert.include(yield* warningsOf({ config: { ...config, blobSchedule: { amsterdam: blobs(9, 12) } } }), "keeps the previous schedule")
+})
+
+test("the genesis check warns if Amsterdam's system contracts are missing", function*() {
+  const { ask } = yield* startJudge
+  const config = { chainId: 1, londonBlock: 0, shanghaiTime: 0, cancunTime: 0, pragueTime: 0, osakaTime: 0, amsterdamTime: 9 }
+  const warningsOf = (alloc) => Effect.map(ask({ genesis: { config, alloc } }), ({ warnings }) => warnings.join())
+  const deposits = { "0x0000BFF46984e3725691FA540a8C7589300D8282": { code: "0x00" } }
+  const exits = { "000064d678505ad48f8ccb093bc65613800e8282": { code: "0x00" } }
+  for (const alloc of [undefined, deposits, exits]) assert.include(yield* warningsOf(alloc), "EIP-8282")
+  assert.strictEqual(yield* warningsOf({ ...deposits, ...exits }), "")
 })

@@ -11,6 +11,7 @@ import { buildBlock } from "../evm/randomBlocks.ts"
 import { signed } from "../evm/signing.ts"
 import { assemble } from "../evm/transactions.ts"
 import { withRollup } from "./Rollup.ts"
+import { publishedSchedule } from "./schedules.ts"
 import { buildSp1, makeKeys } from "./tools.ts"
 
 /** A block's timestamp is its height, and a batch has 12 seconds. */
@@ -38,6 +39,8 @@ const crossFork = async (rollup) => {
   await settleTo(11)
 
   makeKeys(programs.at("next"), "evm", "--quick", "--genesis", programs.at("genesis.json"))
+  assert.deepInclude(read("keys/schedule.json"), publishedSchedule("evm/schedule.json"))
+  assert.deepInclude(read("next/schedule.json"), publishedSchedule("evm/schedule-amsterdam.json"))
   edit("rollup.json", { proofSystems: [{ keys: "next" }] })
   await programs.run(lignum("propose upgrade --config rollup.json --out proposal.json"))
   const approve = `validator approve proposal.json --key-file validator.key --join join.json --l1 ${url} --keys next --yes`

@@ -8,7 +8,7 @@ const config = { chainId: 1, londonBlock: 0, shanghaiTime: 0, cancunTime: 5 }
 
 const mistakes = [
   [{ cancunTime: undefined }, /has no `config.cancunTime`/],
-  [{ pragueTime: 4 }, /not numbers in order/],
+  [{ pragueTime: 4 }, /`config.cancunTime` must be a number, and at most `config.pragueTime`/],
   [{ praguetime: 6 }, /`config.praguetime` is unknown/],
   [{ bogotaTime: 6 }, /`config.bogotaTime` is unknown/],
   [{ eip158Block: 0, eip170Block: 6 }, /`config.eip170Block` differs/],

@@ -110,12 +110,15 @@ pub fn rules(genesis: &[u8]) -> Result<Vec<u8>> {
     );
     ensure!(config.contains_key("chainId"), "it has no `config.chainId`");
     ensure!(config.contains_key("cancunTime"), "it has no `config.cancunTime`. {FORKS}");
-    let times = ["shanghaiTime", "cancunTime", "pragueTime", "osakaTime", "amsterdamTime"];
-    let times = times.map(|name| config.get(name).and_then(Value::as_u64).unwrap_or(u64::MAX));
-    ensure!(
-        times.is_sorted(),
-        "the times of its forks, from Shanghai on, are not numbers in order"
-    );
+    let forks = ["shanghaiTime", "cancunTime", "pragueTime", "osakaTime", "amsterdamTime"];
+    let time = |name: &str| config.get(name).and_then(Value::as_u64).unwrap_or(u64::MAX);
+    for (earlier, later) in forks.iter().zip(&forks[1..]) {
+        ensure!(
+            time(earlier) <= time(later),
+            "its forks are not in order: `config.{earlier}` must be a number, and at most \
+             `config.{later}`"
+        );
+    }
     let mut rules = json!({ "depositContractAddress": format!("0x{}", "00".repeat(20)) });
     for (name, value) in config.iter().filter(|(_, value)| !value.is_null()) {
         match name.as_str() {

@@ -3,6 +3,10 @@
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
+/// EIP-8282's contracts for the deposits and exits of builders.
+const BUILDER_CONTRACTS: [&str; 2] =
+    ["0x0000bff46984e3725691fa540a8c7589300d8282", "0x000064d678505ad48f8ccb093bc65613800e8282"];
+
 /// Some editors begin a file with a mark.
 pub fn parse(file: &[u8]) -> Result<Value> {
     let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
@@ -26,9 +30,17 @@ fn has_only_storage(account: &Value) -> bool {
         None => value.is_null() || *value == 0,
     };
     let field = |name| field(account, name);
-    let has_code = !matches!(field("code").as_str(), None | Some("" | "0x"));
     let has_storage = field("storage").as_object().is_some_and(|it| !it.values().all(is_zero));
-    has_storage && !has_code && is_zero(field("nonce"))
+    has_storage && !has_code(account) && is_zero(field("nonce"))
+}
+
+fn has_code(account: &Value) -> bool {
+    !matches!(field(account, "code").as_str(), None | Some("" | "0x"))
+}
+
+/// geth reads an address with or without `0x`.
+fn has_code_at(genesis: &Value, address: &str) -> bool {
+    [address, &address[2..]].iter().any(|key| has_code(field(&genesis["alloc"], key)))
 }
 
 /// geth reads a field's name in any case.
@@ -62,6 +74,12 @@ pub fn warnings(genesis: &Value) -> Vec<&'static str> {
             !blobs["amsterdam"].is_null(),
             "the program follows `blobSchedule.amsterdam`, but geth 1.17.12 keeps the previous \
              schedule. If your node does that too, remove the field from a copy of the file.",
+        ),
+        (
+            genesis["config"]["amsterdamTime"].is_u64()
+                && !BUILDER_CONTRACTS.iter().all(|address| has_code_at(genesis, address)),
+            "the genesis lacks a system contract of EIP-8282, and no block of Amsterdam is valid \
+             without both. Deploy them before the fork, unless the chain already has them.",
         ),
     ];
     all.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| warning).collect()
