@@ -69,9 +69,10 @@ const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Op
   const kept = rollup && fundRules && { ...keptRules(rollup, fundRules), ...statedRefund(rollup, fundRules) }
   const terms = rollup === undefined ? joined : withChangedRules(rollup.file, kept ?? {})
   const keys = validators && concat(validators.map(({ publicKey }) => publicKey))
-  const stated = configured?.expected ?? { validators: keys, contracts: yield* compiledContracts }
-  const expected: Expected = { ...stated, parameters: terms?.parameters, office }
-  return { l1Client, client, deployment, expected, fundRules, checkpointInterval: terms?.checkpointInterval }
+  const described = configured?.expected ?? { validators: keys, contracts: yield* compiledContracts }
+  const expected: Expected = { ...described, parameters: terms?.parameters, office }
+  const stated = rollup?.systems.map((system) => ({ system, verifierGas: rollup.file.market?.verifierGas })) ?? []
+  return { l1Client, client, deployment, expected, fundRules, stated, checkpointInterval: terms?.checkpointInterval }
 })
 
 const refundCheck = (rollup: GapOptions & { readonly expected: Expected }, url: string): Check => {
