@@ -1,9 +1,9 @@
 /**
  * What `propose`, `review`, `validator approve` and `decide` share.
  */
-import { Effect, Option } from "effect"
+import { Effect, Option, Predicate } from "effect"
 import { Argument, Flag } from "effect/cli"
-import { readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
+import { decodeDocument, readDocument } from "../platform/config/ConfigurationFile.ts"
 import { type AnyProposal, Proposal, refuse } from "../rollup/decisions/Proposal.ts"
 import { type FileStep, openConfig, openJoin, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { isSafeFile, readSafeFile } from "../rollup/decisions/SafeFile.ts"
@@ -27,7 +27,9 @@ export const builtKeys = Shared.keys.pipe(
 
 export const readProposal = Effect.fnUntraced(function*(file: string): FileStep<AnyProposal> {
   if (yield* isSafeFile(file)) return yield* readSafeFile(file)
-  return yield* readConfigurationFile(Proposal, file, "lignum propose")
+  const document = yield* readDocument(file, "lignum propose")
+  if (Predicate.hasProperty(document.json, "decision")) return yield* decodeDocument(Proposal, document)
+  return yield* refuse(`${file} is not a proposal, because it has no field \`decision\`. Pass the file that \`lignum propose\` wrote`)
 })
 
 interface RollupFlags {

@@ -20,6 +20,7 @@ deployed(
 
     assert.match(await refused(approving(0)), /leaves …\w+ \S+9000 \(your key\)[^]*joins .*9004[^]*so 1 key may be lost[^]*add --yes\n$/)
     assert.include(await refused(approving(4)), "not an active validator")
+    assert.include(await refused(["review", at("join.json"), ...config]), "join.json is not a proposal")
     const [a, b, c] = [await approve(0), await approve(1), await approve(3)].map(({ file }) => file)
     const before = await sent()
     assert.match(await refused(["decide", a, b, b, ...config]), /the same validator's[^]*2 of 4 .* needs 3/)
