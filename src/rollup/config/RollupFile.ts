@@ -285,7 +285,7 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
     Schema.optionalKey(MarketSection)
   ),
   settleWithin: field(
-    "With a `source`: the longest wait from a final block to its settlement. The sizes that are left out follow from it",
+    "With a `source`: the highest settlement latency of a final block. The sizes that are left out follow from it",
     Schema.optionalKey(FiniteDuration.check(
       Schema.makeFilter((wait: Duration.Duration) => Duration.toDays(wait) <= 1 || "at most a day")
     ))

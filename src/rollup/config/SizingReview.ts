@@ -71,7 +71,7 @@ function* problemsOf(workload: Workload, sizes: Sizes, usual: Forecast, busy: Fo
   }
   if (usual.wait === Infinity) yield `settlement falls behind for ever, however many provers join: ${explainPace(usual)}`
   else if (busy.wait === Infinity) yield `settlement falls behind at twice the traffic: ${explainPace(busy)}`
-  else if (usual.wait > wait) yield `a block waits up to ${spanText(usual.wait)}, which is longer than \`settleWithin\``
+  else if (usual.wait > wait) yield `settlement latency reaches ${spanText(usual.wait)}, which is longer than \`settleWithin\``
   if (usual.batch.time < sizes.blockTime / room) {
     yield `batches reach \`blockGas\` every ${timeText(usual.batch.time)}, and the provers' budgets allow for one ` +
       `every ${timeText(sizes.blockTime)}`
