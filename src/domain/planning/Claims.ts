@@ -93,7 +93,7 @@ export class Claims {
    */
   restOf(peer: Peer, { range, since }: Announced, now: number): number {
     const elapsed = now - (peer.beganAt(range) ?? since)
-    const isStranger = this.#paces.of(peer.prover).likely === undefined && this.#paces.has(this.#me)
+    const isStranger = !this.#paces.has(peer.prover) && this.#paces.has(this.#me)
     if (isStranger && elapsed > this.#paces.paceOf(this.#me) + this.#rules.grace) return after.void * elapsed
     return this.expected(range, peer.prover) - elapsed
   }

@@ -403,6 +403,8 @@ export class Planner<P extends Piece> {
     if (this.#isPaidFor(running, now)) return false
     const isAsGood = ({ endsAt, prover }: Claim): boolean => {
       if (this.#settings.isPreferred?.(atom, prover, now)) return true
+      // A prover's easiest block ends first, so its first proof makes it seem faster than it is.
+      if (reason._tag === "Helps" && reason.overtakes && reason.holder === prover) return false
       return this.#peers.countsAsMuch(prover) && !isMuchLater(endsAt - since, this.#claims.expected(atom), grace)
     }
     return this.#claims.on(atom, now).some((other) => other.turn === undefined && isAsGood(other) && goesOn(atom, other, me, grace))
