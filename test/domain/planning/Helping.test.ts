@@ -1,6 +1,7 @@
 /** A planner with one worker, beside peers whose work is late. Times are in seconds. */
 import { describe, expect, it } from "vitest"
 import { blockAtom } from "../../../src/domain/planning/Atom.ts"
+import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
 import { Planner } from "../../../src/domain/planning/Planner.ts"
 import { Trials } from "../../../src/domain/planning/Trials.ts"
 import { prover } from "../builders.ts"
@@ -43,9 +44,9 @@ describe("OC-3: when a new block comes, a helper", () => {
   it("leaves it to an idle equal", () => expect(withNewBlocks([16, 16, 16], [[11], []])).toEqual([]))
   it("OC-8: goes on if it has paid", () => expect(withNewBlocks([16, 16], [[11]], { buys: true })).toEqual([]))
 
-  it("goes on beside a peer that has never delivered", () => {
+  it("goes on beside a peer whose pace is known, but that is a newcomer again", () => {
     const { pass, planner } = field([16])
-    planner.peers.paces.overtaken(prover(21), 1, 8_000)
+    planner.peers.paces.proved(prover(21), 1, 16_000)
     expect(pass(30, [[11]])).toEqual(["Overdue 11"])
     for (let i = 0; i < 8; i++) planner.append(1n)
     expect(pass(1, [[11]])).toEqual([])
@@ -57,6 +58,21 @@ describe("OC-3: a node", () => {
     const { pass } = field([16, 16], { buys })
     pass(200, [[11]], false)
     expect([pass(30, [[11]]), pass(10, [[11]])[0]]).toEqual([["Helps 11"], next])
+  })
+
+  it("overtakes a stranger whose pace is only a guess", () => {
+    const { pass, planner } = field([16])
+    planner.peers.paces.overtaken(prover(21), 1, 12_000)
+    expect(pass(22, [[11]])).toEqual(["Helps 11"])
+  })
+
+  it("does not give way to the stranger that it overtakes, when that one delivers its first proof", () => {
+    const { pass, planner } = field([160], { rules: { ...defaultHintRules, firstGuess: 160_000 } })
+    expect(pass(170, [[11]])).toEqual(["Helps 11"])
+    planner.append(1n)
+    planner.peers.paces.proved(prover(21), 1, 170_000)
+    planner.add({ id: "0x12", ...blockAtom(12) }, prover(21), 170_000)
+    expect(pass(1, [[11]])).toEqual([])
   })
 
   it("does not wait for help from slow provers, or from those that are late themselves", () => {
