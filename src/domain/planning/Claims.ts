@@ -106,7 +106,7 @@ export class Claims {
   /** Whether a near equal of this node was the first to claim an atom, and still does. */
   isHeldByEqual(range: Range, prover: Address): boolean {
     const holder = this.#claimed.get(atomKey(range))?.holder
-    return holder?.prover === prover && !this.#isSlow(holder)
+    return holder?.prover === prover && this.#paces.has(prover) && !this.#isSlow(holder)
   }
 
   /** Notes that this node has tried a stalled atom, and has given up. */

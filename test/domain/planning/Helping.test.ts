@@ -66,6 +66,10 @@ describe("OC-3: a node", () => {
     expect(pass(22, [[11]])).toEqual(["Helps 11"])
   })
 
+  it("does not begin a stranger's hard block twice", () => {
+    expect(field([16]).pass(59, [[11]])).toEqual(["Helps 11"])
+  })
+
   it("does not give way to the stranger that it overtakes, when that one delivers its first proof", () => {
     const { pass, planner } = field([160], { rules: { ...defaultHintRules, firstGuess: 160_000 } })
     expect(pass(170, [[11]])).toEqual(["Helps 11"])
