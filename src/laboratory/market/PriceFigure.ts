@@ -97,7 +97,7 @@ const tradeOffCharts = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
     y: { label: "minutes" },
     lines: [
       { label: "90 % of the cost is covered", values: points.map(({ shock }) => minutesOf(shock.coveredAfter)) },
-      { label: "users' longest wait", values: points.map(({ shock }) => shock.outcome.longestWait / 60) }
+      { label: "longest settlement latency", values: points.map(({ shock }) => shock.outcome.longestWait / 60) }
     ]
   }, {
     title: "What a cartel gains if its rival states no cost",
