@@ -58,6 +58,10 @@ export const termsAt = (first: BatchRules, changes: TermChanges, batch: number):
     ...first.schedule && { schedule: first.schedule }
   }
 
+/** The changes that no later one has taken back. */
+export const standingChanges = (changes: TermChanges): TermChanges =>
+  changes.filter((change) => changes.findLast(({ fromBatch }) => fromBatch <= change.fromBatch) === change)
+
 export const rulesAt = <Rules extends BatchRules>(first: Rules, changes: TermChanges, batch: number): Rules => {
   const change = changes.findLast(({ fromBatch }) => fromBatch <= batch)
   if (change === undefined) return first

@@ -5,7 +5,7 @@
 import { Duration, Effect, type FileSystem, Option } from "effect"
 import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
 import { scheduleText } from "../../domain/source/Surcharge.ts"
-import type { TermChanges } from "../../domain/source/Terms.ts"
+import { standingChanges, type TermChanges } from "../../domain/source/Terms.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { findUnscheduled } from "../../proofs/command/ScheduleFile.ts"
 import type { RollupFile } from "../config/RollupFile.ts"
@@ -50,7 +50,8 @@ export const scheduleWarnings = (
   changes: TermChanges,
   from: number = Infinity
 ): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> => {
-  const terms = [changes.findLast(({ fromBatch }) => fromBatch <= from) ?? file.source, ...changes.filter(({ fromBatch }) => fromBatch > from)]
+  const later = standingChanges(changes).filter(({ fromBatch }) => fromBatch > from)
+  const terms = [changes.findLast(({ fromBatch }) => fromBatch <= from) ?? file.source, ...later]
   if (terms.every((each) => each?.schedule === undefined)) return Effect.succeed([])
   const cure = "Name a key folder with a schedule, or first end the schedule and let its batches settle, as docs/rollup/costly-blocks.md describes"
   return Effect.match(findUnscheduled(file.proofSystems.map(({ keys }) => at(keys))), {

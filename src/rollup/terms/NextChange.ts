@@ -6,7 +6,7 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { type GasSchedule, isSameSchedule } from "../../domain/source/Surcharge.ts"
-import { firstDifference, firstRulesOf, mostChanges, sharedBy, startsWith, termsAt } from "../../domain/source/Terms.ts"
+import { firstDifference, firstRulesOf, mostChanges, sharedBy, standingChanges, startsWith, termsAt } from "../../domain/source/Terms.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import type { SizingReview } from "../config/SizingReview.ts"
 import type { Survey } from "./Survey.ts"
@@ -88,10 +88,8 @@ export function* warningsOf(survey: Survey, change: TermChange, review: SizingRe
       "and their proofs are lost. The others keep their terms, unless L1 reverts them. " +
       "If provers fail at one of those, follow \"A batch is too large\" in docs/rollup/recovery.md"
   }
-  for (const later of changes.filter((each) => each.fromBatch >= fromBatch)) {
-    if (termsAt(rollup, changes, later.fromBatch) === later) {
-      yield `this replaces the change from batch ${later.fromBatch} on`
-    }
+  for (const later of standingChanges(changes)) {
+    if (later.fromBatch >= fromBatch) yield `this replaces the change from batch ${later.fromBatch} on`
   }
   if (floor > 100n * before.floor || 100n * floor < before.floor) {
     yield `the floor moves over a hundredfold, from ${shortAmount(before.floor)} to ${shortAmount(floor)}: ` +

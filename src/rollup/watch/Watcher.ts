@@ -17,6 +17,7 @@ import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { plannedWait } from "../../domain/source/PlannedWait.ts"
+import { standingChanges } from "../../domain/source/Terms.ts"
 import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
 import { activeAlarm, type ShownAlarm } from "../../platform/monitor/Health.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -114,7 +115,7 @@ export class Watcher {
     const reading = { ...read, settledHeight }
     const stated = terms?.after(read.standing.head.number) ?? join.rollup
     const config = { ...stated, parameters: read.parameters ?? stated.parameters }
-    const termsChanges = terms?.changes.map(({ fromBatch }) => fromBatch)
+    const termsChanges = terms && standingChanges(terms.changes).map(({ fromBatch }) => fromBatch)
     const summary = summarize(reading, config, { ...told, termsChanges, plannedWait: this.#plannedWait(read, config) })
     const found = conditionsOf(summary, config, this.#raised)
     const keepsBatchOpen = join.source !== undefined && !join.source.closeOnPause && !running?.isDisputed("source.closeOnPause")

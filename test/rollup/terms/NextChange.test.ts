@@ -1,8 +1,10 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Duration, Effect, Result } from "effect"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { closeBatch } from "../../../src/domain/source/Batch.ts"
-import { mismatchOf, rulesAt } from "../../../src/domain/source/Terms.ts"
+import { mismatchOf, rulesAt, standingChanges } from "../../../src/domain/source/Terms.ts"
+import { scheduleWarnings } from "../../../src/rollup/deploy/SourceTerms.ts"
 import { KnownTerms } from "../../../src/rollup/terms/KnownTerms.ts"
 import { nextChange, warningsOf } from "../../../src/rollup/terms/NextChange.ts"
 import { blockAt, genesis, rules } from "../validator/model.ts"
@@ -68,3 +70,12 @@ it.effect("alarms expect the next checkpoint by the longer of two batch times", 
     const terms = yield* KnownTerms.follow(rules, Effect.succeed([change(4, { blockTime: Duration.hours(1) }), change(8)]))
     expect([0, 2, 6, 8].map((head) => Duration.toSeconds(terms.after(head).blockTime))).toEqual([10, 3_600, 3_600, 10])
   }))
+
+it.effect("a change that was taken back does not stand, and its schedule blocks no upgrade", () =>
+  Effect.gen(function*() {
+    const changes = [change(100), change(900, { schedule: { KZG: 3 } }), change(200), change(200, { floor: 2n })]
+    expect(standingChanges(changes)).toEqual([changes[0], changes[3]])
+    const unscheduled = { at: () => import.meta.dirname, file: { source: {}, proofSystems: [{ keys: "keys" }] } }
+    expect(yield* scheduleWarnings(unscheduled, changes.slice(0, 2), 150)).toHaveLength(1)
+    expect(yield* scheduleWarnings(unscheduled, changes, 150)).toEqual([])
+  }).pipe(Effect.provide(NodeServices.layer)))
