@@ -1,6 +1,8 @@
 // @module-tag realtime
 /** A rollup whose own chain activates Amsterdam. The real program runs in SP1's VM, under the quick mode's STAND-IN proofs. */
 import { assert, it } from "@effect/vitest"
+import { spawnSync } from "node:child_process"
+import { writeFileSync } from "node:fs"
 import { lignum, until } from "../../../bench/chain/Programs.ts"
 import { hasGo } from "../../support/go.ts"
 import { canBuildSp1 } from "../../support/rust.ts"
@@ -37,6 +39,11 @@ const crossFork = async (rollup) => {
   await rollup.deploy({ source: { kind: "evm", finality: "latest", schedule: read("keys/schedule.json").surcharges } })
   await rollup.start({ l1BlockSeconds: 1, settling: { patience: "2 seconds" } })
   await settleTo(11)
+
+  // A STAND-IN for the program of 0.6.0, with the message of its `block.rs`, by which `keys` recognises it.
+  writeFileSync(programs.at("old.elf"), "the program knows only the forks from Cancun to Osaka")
+  const withOld = ["keys", programs.at("next"), "--program", programs.at("old.elf"), "--quick", "--genesis", programs.at("genesis.json")]
+  assert.include(spawnSync("lignum-sp1", withOld, { encoding: "utf8" }).stderr, "would refuse every block of Amsterdam")
 
   makeKeys(programs.at("next"), "evm", "--quick", "--genesis", programs.at("genesis.json"))
   assert.deepInclude(read("keys/schedule.json"), publishedSchedule("evm/schedule.json"))
