@@ -2,13 +2,14 @@
 /** Two anvils are L1 and the chain. `test/e2e/guides/Validators.heavy.test.ts` deploys what the command writes. */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { createTestClient, http } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { writeStandIn } from "../../bench/rig/StandIn.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { addSchedule } from "../e2e/evm/signedBatches.ts"
 import { temporaryFolder } from "../e2e/examples/guideShell.ts"
+import { commandsIn } from "../rollup/deciding.ts"
 import { lignumHere } from "./lignum.ts"
 import { hasScript, inTerminal } from "./terminal.ts"
 
@@ -107,8 +108,26 @@ it.live("`deploy` shows the advised bond first, and `check deployment` warns of 
     const check = run(`check deployment ${config}`)
     const warning = "WARNING about the gas schedule; the price ceiling; the age bonus."
     expect(yield* check).toMatchObject({ code: 0, stdout: expect.stringContaining(warning) })
+    expect((yield* check).stdout).toContain("put its terms.json beside join.json")
     yield* run(`terms change ${config} --schedule capped --ceiling 4000gwei --from-batch 100`)
     expect((yield* check).stdout).toContain("WARNING about the age bonus.")
+
+    // One upgrade lowers the bonus and prepares for the fork, as the changelog advises.
+    const at = (name) => `${folder}/${name}`
+    const its = commandsIn({ at, chain: anvil, url: l1 })
+    const edit = (changes) => writeFileSync(at("rollup.json"), JSON.stringify({ ...its.json("rollup.json"), ...changes }))
+    copyFileSync(at("a.key"), at("0.key"))
+    yield* Effect.promise(async () => {
+      edit({ market: { ...json.market, fork: "Amsterdam" } })
+      expect(await its.ok(its.checking())).toContain("`market.fork` is Amsterdam, but the active contracts refund only")
+      const [, bonusCap, bonusRamp] = /unsafe age bonus.*bonusCap` "(.+?)" and `bonusRamp` "(.+?)"/.exec(await its.ok(its.proposing("upgrade")))
+      edit({ parameters: { ...json.parameters, bonusCap, bonusRamp }, reserve: undefined })
+      const { deciding } = await its.pass("upgrade")
+      expect(await its.refused(its.checking())).toMatch(/until its upgrade is installed[^]*▲ the age bonus/)
+      await its.passDays(7)
+      await its.ok(deciding)
+      expect(await its.ok(its.checking())).not.toContain("WARNING")
+    })
   }))
 
 it.live("it takes the key folder's schedule if the node counts, and proposes a reserve", () =>

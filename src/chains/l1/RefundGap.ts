@@ -14,6 +14,7 @@ import { readRecentUpdates } from "./RecentGas.ts"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import { raisesRefund } from "../../domain/conditions/Watching.ts"
 import { hasFund, type MarketRules, refundFigures, refundGas } from "../../domain/contracts/MarketRules.ts"
+import type { L1Fork } from "../../domain/fees/ForkGas.ts"
 import { samplesWanted } from "../../domain/fees/MeasuredGas.ts"
 import { areReceiptsShort, fullUpdate, isKnown, isShort } from "../../domain/fees/RefundCover.ts"
 import type { Cover, RefundFacts, Trial, Verifier } from "../../domain/fees/RefundCover.ts"
@@ -27,6 +28,8 @@ export interface GapOptions extends Pick<RefundFacts, "checkpointInterval"> {
   readonly deployment: Deployment
   /** What `rollup.json` says of the rollup's own verifiers. */
   readonly stated?: ReadonlyArray<StatedVerifier>
+  /** The fork that `rollup.json` prepares for. */
+  readonly plannedFork?: L1Fork | undefined
 }
 
 const builtIn: ReadonlyArray<StatedVerifier> = Object.values(builtInSystems).map((system) => ({ system }))
@@ -76,6 +79,17 @@ const warningOf = (subject: string, { gas, refund }: Cover): Warning => ({
   cure: raisesRefund
 })
 
+/** After the fork, a team would learn a whole timelock too late that its upgrade is missing. */
+const plannedWarning = (facts: RefundFacts, fork: L1Fork = facts.fork): Warning => {
+  if (fork === facts.fork) return undefined
+  const gap = facts.verifiers.map((verifier) => fullUpdate({ ...facts, fork }, verifier)).find(isShort)
+  return gap && {
+    problem: `\`market.fork\` is ${fork}, but the active contracts refund only ${gap.refund.toLocaleString("en")} gas, ` +
+      `and a full update will take ${gap.gas.toLocaleString("en")}`,
+    cure: "Propose an upgrade, and install it before the fork: see docs/start/upgrading.md."
+  }
+}
+
 /** Unlike the alarm, a check also reports receipts that no trial confirms, such as those of updates with many provers. */
 export const refundWarning = Effect.fnUntraced(function*(options: GapOptions, trial?: Trial): Effect.fn.Return<Warning, Unchecked> {
   const facts = yield* Effect.mapError(readRefundFacts(options), ({ reason }) => {
@@ -89,6 +103,8 @@ export const refundWarning = Effect.fnUntraced(function*(options: GapOptions, tr
     if (isShort(gap)) return warningOf(`${prices}, a full update with ${verifier.system.id} takes up to`, gap)
   }
   if (areReceiptsShort(facts)) return warningOf("including any wasted gas, the newest update took", facts.receipts.at(-1)!)
+  const planned = plannedWarning(facts, options.plannedFork)
+  if (planned !== undefined) return planned
   if (known.length > 0 || facts.receipts.length >= samplesWanted) return undefined
   return yield* new Unchecked({ reason: `the gas of the rollup's own verifier shows only after ${samplesWanted} recent updates` })
 })

@@ -72,7 +72,8 @@ const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Op
   const described = configured?.expected ?? { validators: keys, contracts: yield* compiledContracts }
   const expected: Expected = { ...described, parameters: terms?.parameters, office }
   const stated = rollup?.systems.map((system) => ({ system, verifierGas: rollup.file.market?.verifierGas })) ?? []
-  return { l1Client, client, deployment, expected, fundRules, stated, checkpointInterval: terms?.checkpointInterval }
+  const plannedFork = rollup?.file.market?.fork
+  return { l1Client, client, deployment, expected, fundRules, stated, plannedFork, checkpointInterval: terms?.checkpointInterval }
 })
 
 const refundCheck = (rollup: GapOptions & { readonly expected: Expected }, url: string): Check => {
@@ -112,16 +113,17 @@ const marketCheck = (client: PublicClient, { vault }: Deployment): Check => ({
   })
 })
 
-/** Judges the newest terms. `addresses.json` has none. */
+/** Judges the installed parameters, not an edited `rollup.json`, and the newest terms. `addresses.json` has neither. */
 const incentiveChecks = Effect.fnUntraced(function*(
-  file: string,
-  { parameters }: Expected
+  file: string
 ): Effect.fn.Return<ReadonlyArray<Check>, ConfigurationUnusable, FileSystem.FileSystem> {
   const join = yield* Effect.orElseSucceed(readJoinFile(file), () => undefined)
   if (join?.source === undefined) return []
-  const terms = termsAt(firstRulesOf(join), yield* readTermsIfAny(termsBeside(file), join), Infinity)
-  const risks = [...incentiveRisks(parameters ?? join.rollup.parameters, terms)]
-  return risks.map(({ cure, problem, subject }) => ({ subject, look: Effect.void, caution: Effect.succeed({ problem, cure }) }))
+  const changes = yield* readTermsIfAny(termsBeside(file), join)
+  const risks = [...incentiveRisks(join.rollup.parameters, termsAt(firstRulesOf(join), changes, Infinity))]
+  // Provers need no terms.json, so they usually see the terms of the deployment.
+  const hint = changes.length > 0 ? "" : " If the team has changed the terms, put its terms.json beside join.json."
+  return risks.map(({ cure, problem, subject }) => ({ subject, look: Effect.void, caution: Effect.succeed({ problem, cure: cure + hint }) }))
 }, Effect.catch(({ message }) => Effect.succeed([{ subject: "the incentives", look: new Unchecked({ reason: message }) }])))
 
 /** What is not checked, because the files do not say what L1 should have. */
@@ -185,7 +187,7 @@ export const checkDeployment = Command.make(
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
     const market = isDevelopmentChain(deployment.chainId) ? [] : [marketCheck(client, deployment)]
     const refund = fundRules === undefined ? [] : [refundCheck(rollup, l1)]
-    const incentives = yield* incentiveChecks(file, expected)
+    const incentives = yield* incentiveChecks(file)
     yield* report("docs/rollup/deployment.md", [...checks, money, ...market, ...refund, ...incentives, ...uncheckedIn(expected)], json).pipe(
       Effect.provideService(L1Client, rollup.l1Client)
     )

@@ -15,7 +15,7 @@ const Revivals = Schema.optionalKey(Schema.NonEmptyArray(Revival))
 
 const needsSuccessor = "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md."
 
-const givesKeys = "If that is planned, give the provers the new keys. If not, withdraw it: see docs/rollup/decisions.md."
+const givesKeys = "If that is planned, give the provers any new keys. If not, withdraw it: see docs/rollup/decisions.md."
 
 const raisePrice = "raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. " +
   "Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md."

@@ -23,8 +23,7 @@ type Terms = Pick<TermChange, "blockGas" | "ceiling" | "floor" | "schedule">
 
 const steps = `See "Unsafe incentives" in SECURITY.md.`
 
-export function* incentiveRisks(parameters: ProtocolParameters, { blockGas, ceiling, floor, schedule }: Terms): Generator<Risk> {
-  const { bonusCap, bonusRamp, signalMax } = parameters
+function* termRisks({ signalMax }: ProtocolParameters, { ceiling, floor, schedule }: Terms): Generator<Risk> {
   for (const problem of rateWarnings(schedule)) {
     yield { subject: "the gas schedule", problem, cure: steps, values: `precompile rates of at most ${rateCap}` }
   }
@@ -39,7 +38,9 @@ export function* incentiveRisks(parameters: ProtocolParameters, { blockGas, ceil
       values: `\`price.ceiling\` "${exactAmount(safeCeiling(floor))}"`
     }
   }
+}
 
+function* bonusRisks({ bonusCap, bonusRamp }: ProtocolParameters, { blockGas, floor }: Terms): Generator<Risk> {
   const fullPot = floor * BigInt(blockGas)
   const safeCap = safeBonusCap(fullPot)
   // The margin is for `deploy`, which measures the traffic again, and may derive smaller batches than `configure`.
@@ -54,6 +55,15 @@ export function* incentiveRisks(parameters: ProtocolParameters, { blockGas, ceil
     }
   }
 }
+
+export function* incentiveRisks(parameters: ProtocolParameters, terms: Terms): Generator<Risk> {
+  yield* termRisks(parameters, terms)
+  yield* bonusRisks(parameters, terms)
+}
+
+/** An upgrade that keeps an unsafe bonus leaves it in force for another timelock. */
+export const upgradeWarnings = (parameters: ProtocolParameters, terms: Terms): ReadonlyArray<string> =>
+  Array.from(bonusRisks(parameters, terms), ({ cure, problem }) => `the successor has an unsafe age bonus: ${problem}. ${cure}`)
 
 /** Before a deployment, an edit is enough. Afterwards the bonus takes an upgrade, and the reserve is locked. */
 export const draftWarnings = (parameters: ProtocolParameters, terms: Terms): ReadonlyArray<string> =>

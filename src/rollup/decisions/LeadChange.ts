@@ -29,6 +29,7 @@ const oldNodes = "WARNING: nodes of 0.5.0 and earlier never book. Once one newer
 export function* describeLead(before: Rule, after: Rule, deputyTime: number | undefined): Generator<string> {
   const wasBooked = isBooked(before)
   if (leadText(before) !== leadText(after)) yield `The lead time changes from ${leadText(before)} to ${leadText(after)}.`
+  if (before.leadTime && !after.leadTime) yield "WARNING: an open race allows front-running. `market.ledRuns` keeps the led runs."
   if (after.rotates && !before.rotates) {
     yield "WARNING: its led runs have no bookings. They go round all registered provers, also dead ones."
   }

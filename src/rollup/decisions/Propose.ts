@@ -15,6 +15,8 @@ import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { roughEther } from "../../domain/Ether.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import { firstRulesOf, termsAt, type TermChanges } from "../../domain/source/Terms.ts"
+import { upgradeWarnings } from "../config/Incentives.ts"
 import { searched } from "../deploy/CreationCheck.ts"
 import { createSuccessor, planSuccessor } from "../creation/Deploy.ts"
 import { checkMarket, checkReach, fixedAmong, joinFileOf, withVerifiersOf } from "../deploy/DeployRollup.ts"
@@ -107,10 +109,9 @@ const checkpointFrom = Effect.fnUntraced(
 )
 
 /** Refuses a new program that could not prove the unsettled batches with a surcharge. */
-const checkSurcharges = Effect.fnUntraced(function*({ config, deployment }: WithConfig, rollup: Deployable): L1Step<void> {
+const checkSurcharges = Effect.fnUntraced(function*(deployment: Deployment, rollup: Deployable, changes: TermChanges): L1Step<void> {
   const installed = Object.values(deployment.proofSystems).map(({ verifyingKeys }) => verifyingKeys)
   if (rollup.file.source === undefined || rollup.options.verifiers.every(({ verifyingKeys }) => installed.includes(verifyingKeys))) return
-  const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(config), deployment), () => [])
   const tip = yield* readL1("reading the last settled batch", async (client) => {
     return readOne(client, "latest", stateUpdateGetters(await activeStateUpdate(client, deployment)).tip)
   })
@@ -121,7 +122,8 @@ const checkSurcharges = Effect.fnUntraced(function*({ config, deployment }: With
 /** Refuses changes of `rollup.json` that the successor cannot bring about, before any gas is spent. */
 const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Deployable): L1Step<Deployable> {
   const { deployment } = files
-  yield* refuseOtherLedger(files.config, files.join, joinFileOf(stated, deployment))
+  const join = joinFileOf(stated, deployment)
+  yield* refuseOtherLedger(files.config, files.join, join)
   const rollup = yield* checkMarket(stated, deployment, deployment.stateUpdate)
   yield* checkReach(rollup)
   const requirements = requirementsOf(yield* l1Reader, deployment, { parameters: rollup.file.parameters })
@@ -129,8 +131,11 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const fixed = differences === undefined ? [] : fixedAmong(differences)
   if (fixed.length > 0)
     return yield* refuse(`on L1, ${fixed.join("; ")}. No upgrade can change that, so undo it in ${files.config}`)
-  yield* checkSurcharges(files, rollup)
-  for (const warning of leadWarnings(rollup.file, rollup.speed.encodeTime)) yield* Effect.logWarning(warning)
+  const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(files.config), deployment), () => [])
+  yield* checkSurcharges(deployment, rollup, changes)
+  const terms = termsAt(firstRulesOf(join), changes, Infinity)
+  const unsafe = join.source === undefined ? [] : upgradeWarnings(rollup.file.parameters, terms)
+  for (const warning of [...leadWarnings(rollup.file, rollup.speed.encodeTime), ...unsafe]) yield* Effect.logWarning(warning)
   return rollup
 })
 

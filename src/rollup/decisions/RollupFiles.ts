@@ -126,6 +126,6 @@ export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sen
   yield* (yield* FileSystem.FileSystem).remove(nextJoinOf(files), { force: true })
   yield* Effect.logInfo(
     `provers that have the keys in ${join.proving.keys.join(", ")} change over by themselves. ` +
-      `Tell the others to restart now with these keys, and give new provers ${files.join}`
+      `Tell the others to restart now with these keys, and give all provers ${files.join}`
   )
 }, Effect.mapError(notRecorded))

@@ -61,8 +61,9 @@ export const creationOf = (
     const listed = new Set(Object.values(deployment.proofSystems).map(({ verifier }) => verifier))
     const hidden = verifiers.filter((verifier) => !listed.has(toAddress(verifier)))
     if (hidden.length > 0) {
+      const ifStale = isFirst ? "" : ". If the file is older than the last upgrade, check the new one"
       return `the contract StateUpdate was created with the verifier ${hidden.join(", ")}, ` +
-        "which the file does not have. Its maker may be able to prove false blocks"
+        `which the file does not have. Its maker may be able to prove false blocks${ifStale}`
     }
     const [, keys] = decodeAbiParameters(registryArguments, given.get("CheckpointRegistry")!)
     const [epoch] = await client.readContract({ address: deployment.registry, abi: checkpointRegistryAbi, functionName: "validatorSet" })

@@ -51,7 +51,7 @@ export const deploymentRules = {
   validators: "`rollup.json` has the active validators or the first ones, in the same order.",
   governor: "`rollup.json` has the active `governor`, or none if the validators decide.",
   verifiers: "The contract `StateUpdate` accepts the verifiers in the file unless they are switched off, and they have the provers' verifying keys.",
-  parameters: "The contracts have the parameters in `join.json` and `rollup.json`.",
+  parameters: "The contracts have the parameters in `join.json` and `rollup.json`. An edit shows as a difference until its upgrade is installed.",
   funds: "The protocol reserve has at least one `fallbackBounty`, and the vault owes nothing to provers. " +
     "A settlement fund can pay for a full update."
 } as const
@@ -239,7 +239,9 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
       const isSwitchedOff = accepted === zeroAddress && verifier !== zeroAddress && expected.office !== undefined
       if (accepted === zeroAddress && !isSwitchedOff) return `the contract StateUpdate has no verifier for ${system}, or it is switched off`
       if (accepted !== verifier && !isSwitchedOff) {
-        const cure = office === deployment.stateUpdate ? "" : ". After an upgrade, `lignum deploy` writes the new join.json"
+        const cure = office === deployment.stateUpdate
+          ? ""
+          : ". After an upgrade, provers need the file from the team, whose `lignum deploy` writes the new join.json"
         return `StateUpdate's verifier for ${system} is ${accepted} instead of ${verifier}${cure}`
       }
       if ((await codeOf(verifier)) === "0x") return `L1 has no contract at the address of the verifier for ${system} (${verifier})`
