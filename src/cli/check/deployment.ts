@@ -113,7 +113,7 @@ const marketCheck = (client: PublicClient, { vault }: Deployment): Check => ({
   })
 })
 
-/** Judges the installed parameters, not an edited `rollup.json`, and the newest terms. `addresses.json` has neither. */
+/** Judges the newest terms, and the parameters in `join.json`, because `rollup.json` may be a draft. `addresses.json` has neither. */
 const incentiveChecks = Effect.fnUntraced(function*(
   file: string
 ): Effect.fn.Return<ReadonlyArray<Check>, ConfigurationUnusable, FileSystem.FileSystem> {
