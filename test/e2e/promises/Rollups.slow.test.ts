@@ -11,7 +11,7 @@ import { deployRollup, postRollup, startSequencer, startValidator } from "../../
 import { lastLine, lignumHere } from "../../cli/lignum.ts"
 import { execute } from "../../rollup/decisions/safe.ts"
 import { until } from "../../support/until.ts"
-import { runReleased } from "./released.ts"
+import { impatientNode, runReleased } from "./released.ts"
 import { hashesOf, querySqlite } from "./stored.ts"
 import { addBuyer, counting, openStage, rehearsing, restoreFolder, restoreRollup, team } from "./storedRollup.ts"
 
@@ -179,6 +179,24 @@ describe("format 3", () => {
     expect(orders()).toHaveLength(32)
     const gasOf = (batch) => Effect.map(textAt(`${ledger}/witness?block=${batch}`), (text) => JSON.parse(text).header.proverGasUsed)
     expect(yield* Effect.forEach([2, 4, 32], gasOf)).toEqual(["200", "600", "600"])
+  })
+
+  stored("a prover of `init` settles after the pending upgrade", restoreRollup(3, "pending", "then"), function*(stage) {
+    const { at, chain, folder, setHeight } = stage
+    const read = (name) => JSON.parse(readFileSync(at(name), "utf8"))
+    const next = read("join.next.json")
+    expect(read("prover.json").work).toEqual({ unblockAtLoss: true })
+    expect(read("join.json").rollup).not.toEqual(next.rollup)
+    yield* passAWeek(chain)
+    yield* succeeding("decide", at("proposal.json"), "--config", at("rollup.json"))
+    expect(read("join.json").rollup).toEqual(next.rollup)
+
+    setHeight(108)
+    yield* Effect.promise(() => chain.setIntervalMining({ interval: 1 }))
+    yield* validating(stage)
+    const { view } = yield* posting(stage)
+    yield* runReleased(packageRoot, folder, impatientNode)
+    yield* until("batch 4 is settled", view.present, { holds: ({ tip }) => tip.number === 4, within: "5 minutes" })
   })
 
   stored("a rehearsal settles by the team's edited files, and keeps its first run", openStage(), function*(stage) {

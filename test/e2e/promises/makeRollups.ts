@@ -6,6 +6,7 @@
  *     npx node test/e2e/promises/makeRollups.ts 3 9ba6adc8 terms governed rehearsal
  *     npx node test/e2e/promises/makeRollups.ts 3 d637153c cut led
  *     npx node test/e2e/promises/makeRollups.ts 3 dd3acc85 booked
+ *     npx node test/e2e/promises/makeRollups.ts 3 6c81eb69 pending
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Exit, Schema, Scope } from "effect"
@@ -23,7 +24,7 @@ import { createSafe, execute } from "../../rollup/decisions/safe.ts"
 import { until } from "../../support/until.ts"
 import { addSchedule } from "../evm/signedBatches.ts"
 import { checkoutOf } from "./checkout.ts"
-import { runReleased } from "./released.ts"
+import { impatientNode, runReleased } from "./released.ts"
 import { addBuyer, counting, openStage, rehearsing, saveFolder, saveRollup, team } from "./storedRollup.ts"
 
 const [format, revision, ...names] = process.argv.slice(2)
@@ -243,6 +244,33 @@ const saveBooked = Effect.fnUntraced(function*(checkout) {
   yield* saveRollup(format, "booked", stage)
 })
 
+/**
+ * A prover with the file of `init` has settled two batches. A Safe has then decided the upgrade for Amsterdam, which
+ * waits for its timelock.
+ */
+const savePending = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const { at, chain, configure, folder, l1, lignum } = stage
+  const sender = { chain, wallet: createWalletClient({ account: team, transport: http(l1) }) }
+  const governor = yield* Effect.promise(() => createSafe(sender))
+  const market = { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ledRuns: true }
+  const prover = mnemonicToAccount("test test test test test test test test test test test junk", { addressIndex: 1 })
+  writeFileSync(at("prover.key"), toHex(prover.getHdKey().privateKey), { mode: 0o600 })
+  const work = Effect.fnUntraced(function*(view) {
+    yield* lignum("init --join join.json --keys keys --l1-key-file prover.key --l1", l1)
+    yield* lignum("register --config prover.json")
+    yield* runReleased(checkout, folder, impatientNode)
+    yield* until("two batches are settled", view.present, { holds: ({ tip }) => tip.number === 2, within: "5 minutes" })
+  })
+  yield* Effect.promise(() => chain.setIntervalMining({ interval: 1 }))
+  yield* validating(stage, { governor, market }, work)
+  configure({ ...withSource, governor, market: { ...market, fork: "Amsterdam" } })
+  yield* lignum("propose upgrade --config rollup.json")
+  yield* Effect.promise(() => execute(sender, at("proposal.json")))
+  yield* lignum("decide proposal.json --config rollup.json")
+  yield* saveRollup(format, "pending", stage)
+})
+
 /** One run has settled an update. The team has then changed the checkpoints' interval from 2 to 3. */
 const saveRehearsal = Effect.fnUntraced(function*(checkout) {
   const stage = yield* prepare(checkout)
@@ -260,7 +288,8 @@ const folders = {
   rehearsal: saveRehearsal,
   cut: saveCut,
   led: saveLed,
-  booked: saveBooked
+  booked: saveBooked,
+  pending: savePending
 }
 
 runMain(

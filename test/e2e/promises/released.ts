@@ -7,6 +7,9 @@ import { join } from "node:path"
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
 import { mainOf } from "../../support/command.ts"
 
+/** Runs the file of `init`, and settles without waiting for a larger update. */
+export const impatientNode = ["node", "--config", "prover.json", "--api-port", "0", "--settling-patience", "2s"]
+
 export const runReleased = (checkout, folder, words) => {
   const command = [mainOf(checkout), ...words, "--log-level", "warn"]
   return Effect.acquireRelease(

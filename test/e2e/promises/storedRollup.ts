@@ -91,6 +91,7 @@ export const saveFolder = (format, name, { folder, l1, ledger }) => {
   const place = placeOf(format, name)
   const portable = (text) => {
     return text.replaceAll(l1, storedL1).replaceAll(ledger, storedLedger).replaceAll(folder, storedFolder)
+      .replace(/file:[^"]*\/schemas\//, "file:///lignum/schemas/")
   }
   rmSync(place, { recursive: true, force: true })
   for (const file of filesIn(folder).filter((each) => !/-(wal|shm)$|^keys\/|\.log$|\bexplorer\//.test(each))) {
