@@ -6,6 +6,7 @@ import { parseArgs } from "node:util"
 import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
 import type { Outcome } from "../FileReporter.ts"
 import { afterSecondTries, hasFailed, list, sumUp } from "../outcomes.ts"
+import { readCommit } from "./commit.ts"
 import { runFiles } from "./runFiles.ts"
 import { costIn, recordAfter, type Result, select, type TestRecord } from "./selection.ts"
 import { readTree, runsAlone, testFilesIn } from "./testFiles.ts"
@@ -37,14 +38,14 @@ const atMinute = (minute: number) => ci === undefined ? undefined : Date.now() +
 const committed = join(packageRoot, ".ci", "record.json")
 const text = Schema.optionalKey(Schema.String)
 const Entry = Schema.Struct({ cpu: Schema.optionalKey(Schema.Natural), hash: text, onChain: text, failed: Schema.optionalKey(Schema.Boolean) })
-const decode = Schema.decodeSync(Schema.fromJsonString(Schema.Struct({ position: Schema.String, files: Schema.Record(Schema.String, Entry) })))
+const decode = Schema.decodeSync(Schema.fromJsonString(Schema.Struct({ files: Schema.Record(Schema.String, Entry) })))
 const readRecord = (): TestRecord =>
   orRefuse(() => decode(readFileSync(committed, "utf8")), "Restore .ci/record.json with git. In a merge conflict, take either side.")
 
 /** One line for each file keeps diffs small. */
-const textOf = ({ files, position }: TestRecord): string => {
+const textOf = ({ files }: TestRecord): string => {
   const lines = Object.entries(files).map(([name, entry]) => `    ${JSON.stringify(name)}: ${JSON.stringify(entry)}`)
-  return `{\n  "position": ${JSON.stringify(position)},\n  "files": {\n${lines.join(",\n")}\n  }\n}\n`
+  return `{\n  "files": {\n${lines.join(",\n")}\n  }\n}\n`
 }
 
 /** A file that runs alone holds both cores. */
@@ -55,14 +56,19 @@ const resultOf = (outcome: Outcome): Result => {
 }
 
 const record = readRecord()
-const tests = testFilesIn(readTree(packageRoot))
+const tree = readTree(packageRoot)
+const tests = testFilesIn(tree)
 const names = tests.map(({ name }) => name)
 for (const path of paths) if (!names.some((name) => name.includes(path))) refuse(`No slow, heavy or long test has ${path} in its path.`)
+for (const part of readCommit(packageRoot, 1).rerun) {
+  if (tree.keys().some((path) => path.endsWith(".test.ts") && path.includes(part))) continue
+  refuse(`The last commit has the trailer "Rerun: ${part}", but no test has that in its path. Correct the trailer.`)
+}
 
-const { changed = [], manual = [], postponed = [], required, rotation = [], added = [] } = paths.length > 0
+const { changed = [], manual = [], postponed = [], required, shard = [], added = [] } = paths.length > 0
   ? { required: names.filter((name) => paths.some((path) => name.includes(path))) }
-  : select(tests, record)
-const groups = { Required: required, New: added, Changed: changed, "In rotation": rotation }
+  : select(tests, record, readCommit(packageRoot))
+const groups = { Required: required, "This commit's shard": shard, New: added, Changed: changed }
 // Long files start early, so that no core is idle at the end.
 const files = Object.values(groups).flatMap((group) => group.toSorted((one, other) => costIn(record, other) - costIn(record, one)))
 
@@ -82,7 +88,7 @@ else {
   // An error outside any test may stem from any file, so none counts as passed.
   const counted = new Map([...results].filter(([, result]) => result === "failed" || !results.has("vitest")))
   const target = ci === undefined ? committed : join(buildFolder, "record.json")
-  writeFileSync(target, textOf(recordAfter(tests, readRecord(), rotation, counted)))
+  writeFileSync(target, textOf(recordAfter(tests, readRecord(), counted)))
   console.log("\n== Summary")
   listLeftOut()
   list("Not run to their end: the time was up", files.filter((name) => !results.has(name)))

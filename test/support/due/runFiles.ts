@@ -9,9 +9,10 @@ const config = `--config=${join(import.meta.dirname, "vitest.config.ts")}`
 /** Returns the outcomes of first and second tries. A required file fails if it has not finished at `endsAt`. */
 export const runFiles = async (plan: Plan, endsAt = Infinity) => {
   const run = async (part: Plan, ...flags: Array<string>) => part.files.length === 0 ? [] : vitest([config, ...flags], variablesOf(part), endsAt)
+  // Files that run alone come first. Otherwise, changed files could use up the time of a shard's.
   const finished = [
-    ...await run({ ...plan, files: plan.files.filter((name) => !runsAlone(name)) }),
-    ...await run({ ...plan, files: plan.files.filter(runsAlone) }, "--maxWorkers=1")
+    ...await run({ ...plan, files: plan.files.filter(runsAlone) }, "--maxWorkers=1"),
+    ...await run({ ...plan, files: plan.files.filter((name) => !runsAlone(name)) })
   ]
   const retried = finished.filter(({ earnsSecondTry }) => earnsSecondTry).map(({ name }) => name)
   const missing = plan.required.filter((name) => !finished.some((file) => file.name === name))

@@ -1,95 +1,118 @@
-import { existsSync } from "node:fs"
+import { execFileSync } from "node:child_process"
+import { existsSync, mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { describe, expect, it } from "vitest"
+import { describe, expect, it, onTestFinished } from "vitest"
 import committed from "../../../.ci/record.json" with { type: "json" }
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { costIn, recordAfter, select, usualBudget } from "./selection.ts"
+import { readCommit } from "./commit.ts"
+import { costIn, recordAfter, select, shardsOf, usualBudget } from "./selection.ts"
 import { alsoTested, readTree, testFilesIn } from "./testFiles.ts"
 
-const chosen = ({ changed, required, rotation, added }) => [...required, ...added, ...changed, ...rotation]
+const chosen = ({ added, changed, required, shard }) => [...required, ...shard, ...added, ...changed]
+const commit = (number, ...rerun) => ({ hash: number.toString(16), rerun })
 
 describe("the selection", () => {
   const tests = [..."abcdefgh"].map((name) => ({ name, hash: "now", isRequired: name === "h" }))
   const recordOf = (more = {}) => ({
-    position: "c",
     files: { ...Object.fromEntries(tests.map(({ hash, name }) => [name, { cpu: 20, hash }])), ...more }
   })
   const stale = { cpu: 20, hash: "earlier" }
 
-  it("takes required, new and changed files, and leaves a quarter of the budget to the rotation", () => {
-    expect(select(tests, recordOf({ a: stale, b: stale, g: undefined }), 100))
-      .toEqual({ required: ["h"], added: ["g"], changed: ["a"], rotation: ["d", "e"], postponed: ["b"], manual: [] })
+  it("takes required files and the commit's shard, and then new and changed files within the budget", () => {
+    expect(select(tests, recordOf({ a: stale, b: stale, g: undefined }), commit(2), 100))
+      .toEqual({ required: ["h"], shard: ["c", "f"], added: ["g"], changed: ["a"], postponed: ["b"], manual: [] })
   })
 
-  it("takes required files and the rotation's next one beyond the budget", () => {
-    expect(chosen(select(tests, recordOf(), 1))).toEqual(["h", "d"])
+  it("makes as few shards as fit", () => {
+    expect([200, 125, 100, 1].map((budget) => shardsOf(tests, recordOf(), budget).length)).toEqual([1, 2, 3, 7])
   })
 
-  it("takes the tests of changed circuits and contracts before cheaper ones", () => {
-    const withContract = tests.map((test) => test.name === "g" ? { ...test, onChain: "now" } : test)
-    const record = recordOf({ a: stale, b: stale, g: { ...stale, cpu: 50, onChain: "earlier" } })
-    expect(select(withContract, record, 100).changed).toEqual(["g"])
+  it("takes the tests of changed circuits and contracts before others", () => {
+    const withContract = tests.map((test) => test.name === "f" ? { ...test, onChain: "now" } : test)
+    const record = recordOf({ b: stale, f: { ...stale, onChain: "earlier" } })
+    expect(select(withContract, record, commit(0), 100).changed).toEqual(["f"])
   })
 
   it("takes a long file only once it has passed", () => {
-    const long = [{ name: "a.long.test.ts", hash: "now" }]
-    const after = (result) => recordAfter(long, recordOf(), [], new Map([["a.long.test.ts", result]]))
-    for (const result of ["failed", "skipped"]) expect(select(long, after(result)).manual).toEqual(["a.long.test.ts"])
-    expect(chosen(select(long, after({ cpu: 5 })))).toEqual(["a.long.test.ts"])
+    const name = "a.long.test.ts"
+    const long = [{ name, hash: "now" }]
+    const after = (result) => select(long, recordAfter(long, recordOf(), new Map([[name, result]])), commit(0))
+    for (const result of ["failed", "skipped"]) expect(after(result).manual).toEqual([name])
+    expect(chosen(after({ cpu: 5 }))).toEqual([name])
   })
 
-  it("repeats a failed file at any cost, and resumes the rotation at the first unfinished one", () => {
-    const results = new Map([["d", "failed"], ["e", { cpu: 7 }], ["g", { cpu: 7 }]])
-    const after = recordAfter(tests, recordOf({ d: { cpu: 500, hash: "now" } }), [..."defg"], results)
-    expect(select(tests, after, 100)).toMatchObject({ required: ["d", "h"], rotation: ["f"] })
+  it("repeats failed files and those of a trailer at any cost, beside the whole shard", () => {
+    const after = recordAfter(tests, recordOf(), new Map([["b", "failed"]]))
+    expect(select(tests, after, commit(0, "c"), 100)).toMatchObject({ required: [..."bch"], shard: [..."adg"] })
   })
 })
 
 describe.skipIf(!existsSync(join(packageRoot, ".git")))("in this repository", () => {
-  let cached
-  const tree = () => cached ??= readTree(packageRoot)
+  let read
+  let found
+  const tree = () => read ??= readTree(packageRoot)
+  const tests = () => found ??= testFilesIn(tree())
   /** The committed times, as if every file had just passed. */
-  const current = (tests) => ({
-    position: committed.position,
-    files: Object.fromEntries(tests.map(({ hash, name, onChain }) => [name, { cpu: committed.files[name]?.cpu, hash, onChain }]))
-  })
-  const afterChanging = (path) => {
-    expect(tree().has(path)).toBe(true)
-    return select(testFilesIn(new Map(tree()).set(path, "changed")), current(testFilesIn(tree())))
+  const current = (more = {}) => {
+    const entryOf = ({ hash, name, onChain }) => [name, { cpu: committed.files[name]?.cpu, hash, onChain, ...more }]
+    return { files: Object.fromEntries(tests().map(entryOf)) }
   }
+  const everyRun = (files, record) => shardsOf(files, record).map((_, number) => select(files, record, commit(number)))
+  const afterChanging = (path, edit = (text) => `${text} `) => {
+    expect(tree().has(path)).toBe(true)
+    return everyRun(testFilesIn(new Map(tree()).set(path, edit(tree().get(path)))), current())
+  }
+  const upgradeLibp2p = (lock) => lock.replace(/"node_modules\/libp2p": \{\s+"version": "/, "$&9")
 
   it.each([
     ["circuits/block.circom", "test/proofs/circuits/Proof.heavy.test.ts"],
     ["contracts/src/StateUpdate.sol", "test/e2e/differential/Snapshot.heavy.test.ts"],
-    ["src/prover/store/Purchases.ts", "test/prover/store/Purchases.slow.test.ts"]
-  ])("a change of %s selects its tests, and no distant ones", (path, test) => {
-    const { changed, required } = afterChanging(path)
-    expect(changed).toContain(test)
-    expect(changed).not.toContain("test/prover/gossip/Gossip.heavy.test.ts")
-    expect(required).toContain("test/e2e/promises/PreviousRelease.heavy.test.ts")
+    ["src/prover/store/Purchases.ts", "test/prover/store/Purchases.slow.test.ts"],
+    ["src/platform/sql/JsonRows.ts", "test/prover/jobs/PostgresJobs."],
+    ["src/chains/l1/viem/Sending.ts", "test/prover/settlement/Settler.slow.test.ts"],
+    ["package-lock.json", "test/prover/gossip/Gossip.heavy.test.ts", upgradeLibp2p]
+  ])("a change of %s selects its tests beside any shard, and no distant ones", (path, test, edit) => {
+    for (const selection of afterChanging(path, edit)) {
+      expect(chosen(selection).filter((name) => name.startsWith(test))).not.toEqual([])
+      expect([...selection.changed, ...selection.postponed]).not.toContain("test/support/due/runFiles.slow.test.ts")
+      expect(selection.required).toContain("test/e2e/promises/PreviousRelease.heavy.test.ts")
+    }
   })
 
   it("a change in the Rust programs names their tests as due, and starts none of their builds", () => {
-    const selection = afterChanging("examples/sp1/prover/src/main.rs")
+    const [selection] = afterChanging("examples/sp1/prover/src/main.rs")
     expect(selection.manual).toEqual(expect.arrayContaining(["test/e2e/sp1/Orders.long.test.ts", "test/e2e/evm/Program.long.test.ts"]))
     expect(chosen(selection).filter((name) => selection.manual.includes(name))).toEqual([])
   })
 
-  it.each(["nothing", "everything"])("the rotation reaches every eligible file, while %s changes", (what) => {
-    const tests = testFilesIn(tree())
-    let record = current(tests)
-    const waiting = new Set(chosen(select(tests, record, Infinity)))
-    expect(tests.filter(({ name }) => !waiting.has(name) && !name.includes(".long."))).toEqual([])
-    for (let run = 0; run < 40; run++) {
-      const now = what === "nothing" ? tests : tests.map((test) => ({ ...test, hash: String(run) }))
-      const selection = select(now, record)
-      const results = new Map(chosen(selection).map((name) => [name, { cpu: costIn(record, name) }]))
-      const spent = [...results.values()].reduce((sum, { cpu }) => sum + cpu, 0)
-      if (selection.rotation.length > 1) expect(spent).toBeLessThanOrEqual(usualBudget)
-      for (const name of results.keys()) waiting.delete(name)
-      record = recordAfter(now, record, selection.rotation, results)
+  it.each([
+    ["fresh", () => current()],
+    ["committed", () => committed],
+    ["wholly stale", () => current({ hash: "earlier", onChain: "earlier" })],
+    ["lost", () => ({ files: {} })]
+  ])("with a %s record, each eligible file is in one shard, which runs whole within the budget", (_, recordOf) => {
+    const record = recordOf()
+    const shards = shardsOf(tests(), record)
+    const eligible = tests().filter(({ isManual, isRequired, name }) => {
+      return !isManual && !isRequired && (!name.includes(".long.") || record.files[name]?.cpu !== undefined)
+    })
+    expect(shards.flat().toSorted()).toEqual(eligible.map(({ name }) => name))
+    for (const [number, files] of everyRun(tests(), record).map(chosen).entries()) {
+      expect(files).toEqual(expect.arrayContaining(shards[number]))
+      expect(files.reduce((sum, name) => sum + costIn(record, name), 0)).toBeLessThanOrEqual(usualBudget)
     }
-    expect([...waiting]).toEqual([])
+  })
+
+  it("a trailer counts although a further commit follows it", () => {
+    const cwd = mkdtempSync(join(tmpdir(), "lignum-commits-"))
+    onTestFinished(() => rmSync(cwd, { recursive: true }))
+    const env = { PATH: process.env["PATH"], EMAIL: "test@example.com" }
+    const git = (...words) => execFileSync("git", ["-c", "user.name=test", ...words, "--quiet"], { cwd, env })
+    git("init")
+    git("commit", "--allow-empty", "-m", "Fix it\n\nRerun: a.slow, b.heavy\nrerun: c.long")
+    git("commit", "--allow-empty", "-m", "Explain it")
+    expect(readCommit(cwd).rerun).toEqual(["a.slow", "b.heavy", "c.long"])
   })
 
   it("each row of the table of tested folders names files that exist", () => {

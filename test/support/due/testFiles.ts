@@ -3,19 +3,20 @@ import { execFileSync } from "node:child_process"
 import { hash } from "node:crypto"
 import { readFileSync, statSync } from "node:fs"
 import { dirname, join } from "node:path"
+import { dependenciesIn } from "./dependencies.ts"
 import type { TestFile } from "./selection.ts"
 
-/** The hash of each file, by its path. */
+/** The bytes of each file, by its path. */
 export type Tree = ReadonlyMap<string, string>
 
 export const readTree = (root: string): Tree => {
   const listed = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], { cwd: root, encoding: "utf8" })
   const files = listed.split("\0").filter((file) => statSync(join(root, file), { throwIfNoEntry: false })?.isFile())
-  return new Map(files.toSorted().map((file) => [file, hash("sha256", readFileSync(join(root, file)))]))
+  return new Map(files.toSorted().map((file) => [file, readFileSync(join(root, file), "latin1")]))
 }
 
-/** Stored data opens, and nodes of the previous release work beside current ones. `npm test` checks the API's surface. */
-const required = /^test\/e2e\/promises\/\w+\.(slow|heavy)\./
+/** Stored data opens, nodes of the previous release work beside current ones, and the manual's upgrade works. */
+const required = /^test\/e2e\/(promises\/\w+|guides\/Upgrade)\.(slow|heavy)\./
 
 /** These build SP1 or an EVM in Rust, which takes a new machine over 20 minutes. */
 const manual = /^test\/e2e\/(sp1|evm|op-stack)\/\w+\.long\./
@@ -50,11 +51,14 @@ export const alsoTested: ReadonlyArray<readonly [tests: RegExp, ...paths: Array<
 const digest = (lines: ReadonlyArray<unknown>): string => hash("sha256", lines.join("\n")).slice(0, 12)
 
 export const testFilesIn = (tree: Tree): ReadonlyArray<TestFile> => {
-  const sources = [...tree].filter(([path]) => !path.endsWith(".test.ts"))
+  const sources = [...tree].filter(([path]) => !path.endsWith(".test.ts")).map(([path, text]) => [path, digest([text])])
+  const dependenciesOf = dependenciesIn(tree)
+  const hashOf = (files): string => digest([...files, ...dependenciesOf(files.map(([path]) => path))])
   const helpers = Map.groupBy(sources, ([path]) => dirname(path))
+  const below = (start: string) => sources.filter(([path]) => path.startsWith(start))
   const hashes = new Map<string, string>()
   const hashBelow = (start: string): string => {
-    if (!hashes.has(start)) hashes.set(start, digest(sources.filter(([path]) => path.startsWith(start))))
+    if (!hashes.has(start)) hashes.set(start, hashOf(below(start)))
     return hashes.get(start)!
   }
   const tests = [...tree.keys()].filter((path) => /\.(slow|heavy|long)\.test\.ts$|^examples\/testing\/.*\.test\.ts$/.test(path))
@@ -62,9 +66,9 @@ export const testFilesIn = (tree: Tree): ReadonlyArray<TestFile> => {
     const [, part, folder] = name.split("/")
     const mirror = helpers.has(`src/${part}/${folder}`) ? `src/${part}/${folder}/` : `src/${part}/`
     const tested = [mirror, ...alsoTested.flatMap(([pattern, ...more]) => pattern.test(name) ? more : [])]
-    const inputs = [tree.get(name), helpers.get(dirname(name)), ...tested.map(hashBelow)]
+    const inputs = [hashOf([[name], ...helpers.get(dirname(name)) ?? []]), ...tested.map(hashBelow)]
     const deployed = tested.filter((start) => /^(circuits|contracts)\//.test(start))
-    const onChain = deployed.length > 0 ? digest(deployed.map(hashBelow)) : undefined
+    const onChain = deployed.length > 0 ? digest(deployed.map((start) => digest(below(start)))) : undefined
     return { name, hash: digest(inputs), onChain, isRequired: required.test(name), isManual: manual.test(name) }
   })
 }
