@@ -20,6 +20,7 @@ import * as MemoryTransport from "../../src/prover/rpc/MemoryTransport.ts"
 import * as ModelLedger from "../../src/laboratory/ModelLedger.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
 import { quiet, runVirtual } from "../../src/laboratory/VirtualTime.ts"
+import { Purchases } from "../../src/prover/store/Purchases.ts"
 import { cpuTime, median } from "../Report.ts"
 import { yardstick } from "../Yardstick.ts"
 import type { HistoryOptions } from "./History.ts"
@@ -70,6 +71,7 @@ const makeNode = ({ file, ...options }: Life) => {
     Layer.provideMerge(embeddedStore(file), ModelProofs.layer()),
     ModelLedger.layer({ length: 0 }),
     MemoryTransport.layer,
+    Purchases.layerNone,
     Layer.succeed(SettlerOptions, {
       blocksPerUpdate: 8,
       maxBlocks: 16,

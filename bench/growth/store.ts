@@ -11,6 +11,7 @@ import { Leaf, Proof, Statement } from "../../src/domain/Proof.ts"
 import { embeddedStore } from "../../src/prover/node/EmbeddedStore.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
 import { runVirtual } from "../../src/laboratory/VirtualTime.ts"
+import { asSoleWriter, type Fence } from "../../src/prover/store/Fence.ts"
 import { Store } from "../../src/prover/store/Store.ts"
 import { blockFees, blocksPerUpdate, creditsOf, rollupBlock, updateHash } from "./History.ts"
 
@@ -58,11 +59,11 @@ const settle = Effect.fnUntraced(function*(update: number, account: Address) {
 
 /** Fills a store with a history of own updates; answers the bytes that it keeps of each settled block. */
 export const fillStore = async (file: string, updates: number, account: Address): Promise<number> => {
-  const open = <A>(work: Effect.Effect<A, never, Store>) =>
+  const open = <A>(work: Effect.Effect<A, never, Fence | Store>) =>
     runVirtual(
       Effect.scoped(Effect.gen(function*() {
         const store = Context.get(yield* Layer.build(Layer.provide(embeddedStore(file), ModelProofs.layer())), Store)
-        return yield* Effect.provideService(work, Store, store)
+        return yield* Effect.provideService(asSoleWriter(work), Store, store)
       })).pipe(Effect.provide(Logger.layer([]))),
       { seed: "growth" }
     ).then((exit) => {

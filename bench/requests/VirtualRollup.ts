@@ -29,6 +29,7 @@ import { l1Port } from "../../src/prover/node/Ports.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
 import { roleSettings } from "../../src/prover/node/RoleSettings.ts"
 import * as MemoryTransport from "../../src/prover/rpc/MemoryTransport.ts"
+import { Purchases } from "../../src/prover/store/Purchases.ts"
 import { certify, freshWorld, type World } from "../L1World.ts"
 
 export const slot = 12_000
@@ -190,6 +191,7 @@ const makeRollup = Effect.fnUntraced(function*(options: RollupOptions, outside: 
       Layer.build
     )
     yield* startRoles().pipe(
+      Effect.provide(Purchases.layerNone),
       Effect.provideContext(
         Context.mergeAll(ports, fresh ? yield* newStore : kept, ledgerContext, settingsOf(options, ledger.options))
       ),

@@ -25,7 +25,7 @@ import { defaultParameters, type ProtocolParameters } from "../domain/contracts/
 import { isLive } from "../domain/contracts/Registry.ts"
 import { L1 } from "../chains/l1/L1.ts"
 import type { LedgerSource } from "../chains/ledger/LedgerSource.ts"
-import { Jobs, type OutputCheck } from "../prover/jobs/Jobs.ts"
+import { Jobs } from "../prover/jobs/Jobs.ts"
 import { ProvingHost } from "../prover/jobs/ProvingWorker.ts"
 import { embeddedStore } from "../prover/node/EmbeddedStore.ts"
 import { supervision } from "../platform/process/Loops.ts"
@@ -33,12 +33,10 @@ import { connectRoles, type NodePorts, type Roles, startRoles } from "../prover/
 import type { Supervisor } from "../platform/process/Supervisor.ts"
 import { OtherSystems, ProofSystem } from "../proofs/ProofSystem.ts"
 import { Alarms } from "../platform/telemetry/Alarms.ts"
-import type { FeeOptions } from "../prover/roles/fees/FeeController.ts"
 import { CertificateCheck } from "../chains/l1/RollupView.ts"
-import type { SettlerOptions } from "../prover/roles/settler/Settler.ts"
 import * as MemoryTransport from "../prover/rpc/MemoryTransport.ts"
 import type { RoleName, RoleTransport } from "../prover/rpc/RoleTransport.ts"
-import type { Database } from "../prover/store/Database.ts"
+import { Purchases } from "../prover/store/Purchases.ts"
 import { Store } from "../prover/store/Store.ts"
 import { checkCertificate } from "./Certificates.ts"
 import { layer as chainLayer, ModelChain, type ModelChainOptions } from "./ModelChain.ts"
@@ -149,7 +147,7 @@ export interface Operator {
   readonly ports: Context.Context<NodePorts | RoleTransport>
   /** The seven roles as clients, whether or not the node runs. */
   readonly roles: Context.Context<Roles>
-  /** Starts the node, unless it runs. */
+  /** Starts the node, unless it runs. It buys its proofs if the caller provides `Purchases`. */
   readonly start: Effect.Effect<void>
   /** Ends it wherever it stands, as a power cut does. Its alarms end with it. */
   readonly stop: Effect.Effect<void>
@@ -178,11 +176,10 @@ export const makeOperator = Effect.fnUntraced(function*(
   const { account, name } = options
   const shared = yield* Effect.context<ModelChain | ModelLedger | LedgerSource>()
   const { alarms, forget } = yield* makeProcessAlarms
-  const ports: Layer.Layer<
-    L1 | ModelLine | LedgerSource | ProofSystem | ModelProver | Database | Store | Alarms | Jobs | OutputCheck | SettlerOptions | FeeOptions | RoleTransport
-  > = Layer.mergeAll(
+  const ports: Layer.Layer<NodePorts | ModelLine | ModelProver | Alarms | RoleTransport> = Layer.mergeAll(
     operatorPorts(account, options),
     Layer.provideMerge(Layer.orDie(embeddedStore(":memory:")), Layer.effectContext(proofsOf(options))),
+    Purchases.layerNone,
     Layer.succeed(Alarms, alarms),
     MemoryTransport.layer
   ).pipe(Layer.provideMerge(Layer.succeedContext(shared)))
@@ -203,6 +200,7 @@ export const makeOperator = Effect.fnUntraced(function*(
     if (running !== undefined) return
     const scope = yield* Scope.make()
     const supervisor = yield* startRoles(supervision, crashable).pipe(
+      Effect.provideService(Purchases, Option.getOrUndefined(yield* Effect.serviceOption(Purchases))),
       Effect.provideService(L1, options.provider?.(Context.get(context, L1)) ?? Context.get(context, L1)),
       Effect.provideContext(Context.add(context, Scope.Scope, scope)),
       Effect.provideService(CertificateCheck, checkCertificate),

@@ -38,3 +38,6 @@ export const checkpoint = (number: number) =>
     totalProverFees: 0n,
     totalProverGas: 0n
   })
+
+/** The terms of a planner that buys nothing, and knows of no higher price ahead. */
+export const termsAt = (reservationPrice: bigint) => ({ reservationPrice, skew: 0 })

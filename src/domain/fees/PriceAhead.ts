@@ -27,15 +27,15 @@ export interface PricingRules {
 }
 
 /** What a node has seen of the price, in the ledger and on L1. */
-export class PriceNews {
-  newest: Priced | undefined
-  raise: Pick<FeeSignal, "epoch" | "multiplier"> | undefined
+export interface PriceNews {
+  readonly newest: Priced | undefined
+  readonly raise: Pick<FeeSignal, "epoch" | "multiplier"> | undefined
+}
 
-  /** @param second L1's time */
-  aheadAt(second: bigint, rules: PricingRules | undefined): bigint | undefined {
-    const { newest, raise } = this
-    if (newest === undefined || raise === undefined || rules === undefined) return newest?.proverPrice
-    const signal = { ...quietSignal, ...raise, raised: true }
-    return priceAhead(newest, multiplierIn(rules.signal, signal, epochOf(rules.signal, second)), rules.ceiling)
-  }
+/** @param second L1's time */
+export const priceAheadAt = (second: bigint, news: PriceNews, rules: PricingRules | undefined): bigint | undefined => {
+  const { newest, raise } = news
+  if (newest === undefined || raise === undefined || rules === undefined) return newest?.proverPrice
+  const signal = { ...quietSignal, ...raise, raised: true }
+  return priceAhead(newest, multiplierIn(rules.signal, signal, epochOf(rules.signal, second)), rules.ceiling)
 }

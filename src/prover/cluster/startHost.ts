@@ -15,6 +15,7 @@ import type { FeeOptions } from "../roles/fees/FeeController.ts"
 import type { SettlerOptions } from "../roles/settler/Settler.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { Database } from "../store/Database.ts"
+import type { Fence } from "../store/Fence.ts"
 import * as PostgresDatabase from "../store/PostgresDatabase.ts"
 import { RoleLeases } from "../store/RoleLeases.ts"
 import { ControlHost, controlRole } from "./ControlRoles.ts"
@@ -30,7 +31,7 @@ export type ControlPorts = L1 | LedgerSource | SettlerOptions | FeeOptions
 type ControlServices = NodePorts | RoleSurroundings | RoleTransport | RoleStatus
 
 /** A child that runs on one control host at a time. */
-export type ControlChild<R = never> = Child<ControlServices | R>
+export type ControlChild<R = never> = Child<ControlServices | Fence | R>
 
 interface HostControl<R> {
   readonly ports: Context.Context<ControlPorts>

@@ -31,12 +31,24 @@ import { TreePlanner, TreePlannerRpcs } from "../roles/planner/TreePlanner.ts"
 import { serveRole } from "../rpc/RoleService.ts"
 import { type RoleName, RoleTransport } from "../rpc/RoleTransport.ts"
 import { Database } from "../store/Database.ts"
+import { asSoleWriter, type Fence } from "../store/Fence.ts"
+import type { Purchases } from "../store/Purchases.ts"
 import { Store } from "../store/Store.ts"
 import { NodeRpcs, NodeService } from "./NodeService.ts"
 import { type Child, supervise, type Supervisor, type SupervisorOptions } from "../../platform/process/Supervisor.ts"
 
 /** The services that the roles need. */
-export type NodePorts = L1 | LedgerSource | ProofSystem | Database | Store | Jobs | OutputCheck | SettlerOptions | FeeOptions
+export type NodePorts =
+  | L1
+  | LedgerSource
+  | ProofSystem
+  | Database
+  | Store
+  | Purchases
+  | Jobs
+  | OutputCheck
+  | SettlerOptions
+  | FeeOptions
 
 /** Clients of all roles. */
 export type Roles = CheckpointWatcher | TreePlanner | ProverPool | ProofExchange | FeeController | Settler | RewardAuditor
@@ -89,7 +101,9 @@ const child = <Self, R>(
  *
  * @param onStart receives the worker each time that it starts
  */
-export const provingWorker = (onStart: (worker: ProvingWorker["Service"]) => void = () => {}): Child<Jobs | ProofSystem | Alarms> => ({
+export const provingWorker = (
+  onStart: (worker: ProvingWorker["Service"]) => void = () => {}
+): Child<Jobs | Purchases | ProofSystem | Alarms> => ({
   name: "proving-worker",
   start: Effect.gen(function*() {
     const built = yield* Layer.build(Layer.provideMerge(ProvingWorker.layer, RoleFibers.layer))
@@ -119,7 +133,7 @@ export type RoleSurroundings = Roles | RollupView | Outbox | Alarms | ProofGossi
 const exchange = Layer.provide(ProofExchange.layer, layerUpgradeGossip)
 
 /** The seven roles as supervised children, in the order in which they are started. */
-export const roleChildren: ReadonlyArray<Child<NodePorts | RoleSurroundings | RoleTransport>> = [
+export const roleChildren: ReadonlyArray<NodeChild> = [
   child("checkpoint-watcher", servers["checkpoint-watcher"], CheckpointWatcher.layer),
   child("prover-pool", servers["prover-pool"], Layer.provide(ProverPool.layer, SystemsInUse.forRole)),
   child("tree-planner", servers["tree-planner"], Layer.provide(TreePlanner.layer, SystemsInUse.forRole)),
@@ -155,7 +169,7 @@ export const roleSurroundings: Effect.Effect<Context.Context<RoleSurroundings>, 
 })
 
 /** A child of a single node. */
-export type NodeChild = Child<NodePorts | RoleSurroundings | RoleTransport>
+export type NodeChild = Child<NodePorts | RoleSurroundings | RoleTransport | Fence>
 
 /**
  * Starts the proving worker and the seven roles, and keeps them running until the scope closes.
@@ -170,6 +184,7 @@ export const startRoles = (
     Effect.tap(roleSurroundings, (surroundings) => Effect.provideContext(watchDatabase, surroundings)),
     (surroundings) =>
       supervise([provingWorker(), ...roleChildren].map(change), alarmed(Context.get(surroundings, Alarms), options)).pipe(
+        asSoleWriter,
         Effect.tap(heedRestarts),
         Effect.provideContext(surroundings)
       )

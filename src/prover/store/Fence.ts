@@ -11,7 +11,11 @@ export class FencedOff extends Schema.TaggedError<FencedOff>()("FencedOff", { ro
   }
 }
 
-/** The check that runs in the transaction of every such write. A single node needs none, because a role cannot run twice there. */
-export const Fence = Context.Reference<{ readonly check: Effect.Effect<void, FencedOff> }>("lignum/Fence", {
-  defaultValue: () => ({ check: Effect.void })
-})
+/** The check that runs in the transaction of every such write. */
+export class Fence extends Context.Service<Fence, {
+  readonly check: Effect.Effect<void, FencedOff>
+}>()("lignum/Fence") {}
+
+/** Runs the writes of a single node. It needs no lease, because a role cannot run twice there. */
+export const asSoleWriter = <A, E, R>(writes: Effect.Effect<A, E, R>): Effect.Effect<A, E, Exclude<R, Fence>> =>
+  Effect.provideService(writes, Fence, { check: Effect.void })

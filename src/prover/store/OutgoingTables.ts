@@ -74,7 +74,7 @@ export const outgoingTables = Effect.gen(function*() {
   const fenced = <A>(
     work: Effect.Effect<A, SqlError.SqlError>,
     told: ReadonlyArray<News> = []
-  ): Effect.Effect<A, SqlError.SqlError | FencedOff> =>
+  ): Effect.Effect<A, SqlError.SqlError | FencedOff, Fence> =>
     commit(Effect.map(Effect.andThen(Effect.flatMap(Fence, ({ check }) => check), work), (result) => ({ result, news: told })))
 
   /** The first of some blocks, and when the first and the last of them were proven, by any prover. */

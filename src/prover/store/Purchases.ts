@@ -12,7 +12,7 @@
  *
  * The tables have migrations of their own, and exist only if the operator buys. So earlier versions still open the store.
  */
-import { Context, Effect } from "effect"
+import { Context, Effect, Layer } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { day } from "../../domain/outbox/Budget.ts"
 import { besideAssembly, type Declined, forgottenAfter, type Prices, type Product, whyNotBuy } from "../../domain/planning/Buying.ts"
@@ -55,7 +55,9 @@ export interface PurchaseBook {
 }
 
 /** Undefined unless the operator buys proofs. */
-export const Purchases = Context.Reference<PurchaseBook | undefined>("lignum/Purchases", { defaultValue: () => undefined })
+export class Purchases extends Context.Service<Purchases, PurchaseBook | undefined>()("lignum/Purchases") {
+  static readonly layerNone: Layer.Layer<Purchases> = Layer.sync(Purchases, () => undefined)
+}
 
 /** So many lost purchases of one job pause that job. So many in a row, of any jobs or of one kind, pause those. */
 const mostLost = { ofJob: 2, inRow: 3 }

@@ -12,6 +12,7 @@ import { type Outgoing, OutgoingKind, type Variant } from "../../domain/outbox/O
 import type { Profit, Totals } from "../../domain/outbox/Profit.ts"
 import type { AncestryProof, Proof, ProofSystemId } from "../../domain/Proof.ts"
 import { creditKinds } from "../../domain/contracts/Rewards.ts"
+import type { Fence } from "./Fence.ts"
 
 /** A credit that the node expects from one of its own transactions for a block (RW-7). */
 export class ExpectedCredit extends Schema.Class<ExpectedCredit>("lignum/ExpectedCredit")({
@@ -94,13 +95,16 @@ export class Store extends Context.Service<Store, {
    * Stores a signed transaction and its expected credits, before it is sent. Returns false and stores nothing if another transaction is
    * pending, or if one with the same kind and key exists and is not abandoned. Then this one must not be sent (ND-3).
    */
-  readonly putOutgoing: (outgoing: Outgoing, expected: ReadonlyArray<Omit<ExpectedCredit, "transaction">>) => Effect.Effect<boolean>
+  readonly putOutgoing: (
+    outgoing: Outgoing,
+    expected: ReadonlyArray<Omit<ExpectedCredit, "transaction">>
+  ) => Effect.Effect<boolean, never, Fence>
   /** Has an element at once, and one after each `putOutgoing` on any host. */
   readonly offers: Stream.Stream<unknown>
   /** Stores another transaction with the same nonce, before it is sent. */
-  readonly putVariant: (id: TransactionHash, variant: Variant) => Effect.Effect<void>
+  readonly putVariant: (id: TransactionHash, variant: Variant) => Effect.Effect<void, never, Fence>
   /** Records how a transaction ended, and what counts for its nonce. That cost never falls, because a provider can name a nonce twice. */
-  readonly settleOutgoing: (id: string, state: Outgoing["state"], spending?: Charge) => Effect.Effect<void>
+  readonly settleOutgoing: (id: string, state: Outgoing["state"], spending?: Charge) => Effect.Effect<void, never, Fence>
   /** Adds the credits since the last totals to the profit, and returns the profit. */
   readonly countCredits: (totals: Totals) => Effect.Effect<Profit>
   /** The costs of transactions since a time in milliseconds since 1970, in no particular order. */

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
-import { priceAhead, PriceNews } from "../../../src/domain/fees/PriceAhead.ts"
+import { priceAhead, priceAheadAt } from "../../../src/domain/fees/PriceAhead.ts"
 import { Earnings } from "../../../src/domain/planning/Earnings.ts"
 
 const newest = { proverPrice: 160n, signalMultiplier: 1_600_000n }
@@ -13,8 +13,8 @@ it("OC-3: a vote counts before a header has it, up to the ceiling, and a header 
 })
 
 it("OC-3: a vote decays", () => {
-  const news = Object.assign(new PriceNews(), { newest, raise: { epoch: 0n, multiplier: 4_000_000n } })
-  expect([0n, 2n, 99n].map((hours) => news.aheadAt(3_600n * hours, { signal: defaultParameters }))).toEqual([400n, 360n, 160n])
+  const news = { newest, raise: { epoch: 0n, multiplier: 4_000_000n } }
+  expect([0n, 2n, 99n].map((hours) => priceAheadAt(3_600n * hours, news, { signal: defaultParameters }))).toEqual([400n, 360n, 160n])
 })
 
 it("OC-3: an underpriced block is proven only if the price ahead pays, and never in another prover's place", () => {

@@ -7,7 +7,7 @@ import { defaultParameters } from "../../../src/domain/contracts/ProtocolParamet
 import { prover, range, ref } from "../builders.ts"
 
 const me = prover(1)
-const free = ProverPrice.make(0n)
+const free = { reservationPrice: ProverPrice.make(0n), skew: 0 }
 
 /** A block that pays 1,000 wei for 100 prover gas. */
 const block = (number: number, fork = 0): PlannedBlock => ({ ref: ref(number, fork), proverFees: Wei.make(1_000n), proverGasUsed: ProverGas.make(100n) })
@@ -118,7 +118,7 @@ describe("a planner over the ledger", () => {
     const bonus = { targetLag: 10, bonusRamp: 60, bonusCap: Wei.make(10_000n) }
     const made = planner(1, { pay: { shares: defaultParameters.shares, bonus, mergeWork: false } })
     // The leaf's share of 1,000 wei for 100 gas is below 20 wei per gas.
-    const price = ProverPrice.make(20n)
+    const price = { ...free, reservationPrice: ProverPrice.make(20n) }
     assert.deepStrictEqual(startedNumbers(made.decide(0, price)), [])
     const { deadline, view } = made.look(0)
     assert.strictEqual(deadline, 1_000, "time alone may change it")

@@ -9,7 +9,7 @@ import { LedgerPlanner } from "../../../src/domain/planning/LedgerPlanner.ts"
 import { sharingOf } from "../../../src/domain/planning/Sharing.ts"
 import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
 import { awaitedBy } from "../../../src/domain/settling/Awaited.ts"
-import { prover, range, ref } from "../builders.ts"
+import { prover, range, ref, termsAt } from "../builders.ts"
 
 const [me, bob, carol] = [1, 2, 3].map(prover)
 const minute = 60_000
@@ -46,9 +46,9 @@ const plannerOf = (sharing = {}, { capacity = 8, ...more } = {}) => {
   return planner
 }
 
-const starts = (planner, now, price = 0n) => planner.decide(now, price).start.map(({ atom }) => atom.to)
+const starts = (planner, now, price = 0n) => planner.decide(now, termsAt(price)).start.map(({ atom }) => atom.to)
 const leavesOf = (planner, now) => {
-  planner.decide(now, 0n)
+  planner.decide(now, termsAt(0n))
   return planner.look(now).view.heaviest.flatMap(({ statement }) => statement.leaves.map((leaf) => leaf.prover))
 }
 const settle = (planner, to, now, payments = { provers: [bob] }) => {
@@ -142,7 +142,7 @@ describe("RW-13: a planner with assigned blocks", () => {
     planner.hear({ prover: bob, capacity: 1, atoms: [{ from: 2, to: 3 }], issuedAt: 0, expiresAt: minute }, 0)
     expect([planner.add(by(5, bob), 0), planner.add(by(5, bob), 0)]).toEqual([true, false])
     expect(starts(planner, 5_000)).toEqual([3, 6])
-    expect(planner.decide(5_001, 0n).stop).toEqual([])
+    expect(planner.decide(5_001, termsAt(0n)).stop).toEqual([])
   })
 
   it("uses a substitute's proof only once the block is late", () => {
@@ -299,7 +299,7 @@ describe("OC-6: led runs", () => {
     claims(planner, bob, 1, 0)
     planner.add(by(1, stranger), 0)
     expect(starts(planner, 0)).toEqual([1, 2])
-    expect(planner.decide(2 * minute, 0n).stop).toEqual([])
+    expect(planner.decide(2 * minute, termsAt(0n)).stop).toEqual([])
     for (const from of [0, 1]) planner.add(by(from, me), 2 * minute, true)
     expect(leavesOf(planner, lead)).toEqual([me, me])
   })
@@ -338,7 +338,7 @@ describe("OC-6: led runs", () => {
     for (const from of [0, 1]) planner.add(by(from, me), 2 * minute, true)
     planner.add(by(0, bob, bob), 2 * minute)
     planner.add(by(0, me, me), 2 * minute)
-    expect(planner.decide(2 * minute, 0n).start).toMatchObject([{ atom: { kind: "merge", to: 2 } }])
+    expect(planner.decide(2 * minute, termsAt(0n)).start).toMatchObject([{ atom: { kind: "merge", to: 2 } }])
     expect(leavesOf(planner, lead)).toEqual([me, me])
   })
 
@@ -347,7 +347,7 @@ describe("OC-6: led runs", () => {
     grow(planner, 4 * size)
     planner.add(by(size - 1, me, me), 0)
     for (let round = 0; round < 20; round++) {
-      for (const { atom } of planner.decide(lead, 0n).start) {
+      for (const { atom } of planner.decide(lead, termsAt(0n)).start) {
         planner.add(by(atom.from, ...Array(atom.to - atom.from).fill(me)), lead, true)
         planner.ended(atom)
       }

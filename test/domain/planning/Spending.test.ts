@@ -5,7 +5,7 @@ import { besideAssembly, whyNotBuy } from "../../../src/domain/planning/Buying.t
 import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
 import { LedgerPlanner } from "../../../src/domain/planning/LedgerPlanner.ts"
 import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
-import { prover, range, ref } from "../builders.ts"
+import { prover, range, ref, termsAt } from "../builders.ts"
 
 const me = prover(1)
 const patience = 120_000
@@ -34,7 +34,7 @@ const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, stuck = 0,
     ...settings
   }, 0)
   const priceOf = (kind, block) => ({ kind, block, gas: kind === "block" ? 1n : 0n, cost: kind === "block" && dear[block] || usual[kind], age: 0 })
-  const prices = planner.prices = { atLoss: false, left: budget, asked: Object.keys(usual).map((kind) => ({ ...priceOf(kind, 0), age })) }
+  const prices = { atLoss: false, left: budget, asked: Object.keys(usual).map((kind) => ({ ...priceOf(kind, 0), age })) }
   planner.startOver(ref(0), [])
   planner.resize({ capacity: 8 })
   for (let number = 1; number <= blocks; number++) planner.grow({ ref: ref(number), proverFees: 1_000n, proverGasUsed: 1n }, 0)
@@ -42,7 +42,7 @@ const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, stuck = 0,
   const bought = []
 
   const buy = (atom, now) => {
-    const allowance = planner.allowanceFor(atom, now)
+    const allowance = planner.allowanceFor(atom, now, prices)
     const price = priceOf(atom.kind, atom.to)
     prices.asked.unshift(price)
     if (whyNotBuy(besideAssembly(prices), price.cost, allowance.worth) === undefined) {
@@ -55,7 +55,7 @@ const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, stuck = 0,
   }
   /** Buys until the planner starts nothing more. */
   const play = (now = 0, afterRound = () => {}) => {
-    for (let plan; (plan = planner.decide(now, 0n)).start.length > 0; afterRound()) {
+    for (let plan; (plan = planner.decide(now, { ...termsAt(0n), prices })).start.length > 0; afterRound()) {
       for (const { atom } of plan.start) if (atom.to !== stuck) buy(atom, now)
     }
     return planner.look(now).view

@@ -5,7 +5,7 @@ import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
 import { LedgerPlanner } from "../../../src/domain/planning/LedgerPlanner.ts"
 import { sharingOf } from "../../../src/domain/planning/Sharing.ts"
 import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
-import { prover, range, ref } from "../builders.ts"
+import { prover, range, ref, termsAt } from "../builders.ts"
 
 const [me, peer] = [prover(1), prover(2)]
 const lead = { leadTime: 1_440, updateBlocks: 64 }
@@ -35,13 +35,13 @@ const after = (ownTime, peersTime, ledRuns?) => {
     const atoms = numbers.map((to) => ({ from: to - 1, to }))
     for (let second = 0; second < seconds; second++, now += 1_000) {
       if (second % 10 === 0) planner.hear({ prover: peer, capacity: 1, atoms, issuedAt: now, expiresAt: now + 30_000 }, now)
-      const [started] = plans ? planner.decide(now, 0n).start : []
+      const [started] = plans ? planner.decide(now, termsAt(0n)).start : []
       if (started !== undefined) return { second, reason: started.reason }
     }
   }
   planner.startOver(ref(0), [])
   grow(1)
-  planner.decide(now, 0n)
+  planner.decide(now, termsAt(0n))
   pass(ownTime, [])
   planner.add(proofBy(me, 1), now, true)
   planner.ended({ from: 0, to: 1 })
@@ -69,6 +69,6 @@ it("OC-3: a planner wakes up to end a trial whose block is proven", () => {
   const { now, pass, planner } = after(64, 16)
   expect(pass(16, [3], true).reason).toMatchObject({ isTrial: true })
   planner.add(proofBy(peer, 3), now())
-  planner.decide(now(), 0n)
+  planner.decide(now(), termsAt(0n))
   expect(planner.look(now()).deadline).toBe(now() + 1_000)
 })

@@ -18,10 +18,10 @@ import { type Intent, Outbox, OutboxOptions } from "../../../src/prover/roles/ou
 import { RollupView } from "../../../src/chains/l1/RollupView.ts"
 import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { activityOf } from "../../prover/roles/outboxState.ts"
 import { gwei, prover, proofBy, proverAccount, registerCheckpoint, setAutomine, setBaseFee, settlerWorld } from "../../prover/settlement/settlerWorld.ts"
+import { soleStore } from "../../prover/store/soleStore.ts"
 import type { Attacks } from "./Attacks.ts"
 import { RpcRefusal, startHostileProvider } from "./hostileProvider.ts"
 
@@ -39,7 +39,7 @@ const victim = Effect.fnUntraced(function*({ honest = false }: { readonly honest
     Layer.provideMerge(RollupView.layer),
     Layer.provideMerge(Layer.mergeAll(
       l1Port({ url: honest ? [provider.url, world.url] : provider.url }, world.deployment, proverAccount),
-      Layer.provide(SqlStore.layer, SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(":memory:"))))
+      Layer.provide(soleStore, SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(":memory:"))))
     )),
     Layer.provideMerge(Alarms.layer),
     Layer.provide([

@@ -26,6 +26,7 @@ import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { openTables } from "../../../src/prover/node/EmbeddedStore.ts"
 import { watchDatabase } from "../../../src/prover/node/Outages.ts"
 import { type NodeChild, provingWorker, roleChildren, roleSurroundings } from "../../../src/prover/node/ProverNode.ts"
+import { Purchases } from "../../../src/prover/store/Purchases.ts"
 import { RoleLeases } from "../../../src/prover/store/RoleLeases.ts"
 import type { Machines } from "./Machines.ts"
 import type { Placement } from "./Placement.ts"
@@ -88,6 +89,7 @@ export const makeHost = Effect.fnUntraced(function*(
       Context.add(Layer.CurrentMemoMap, Layer.makeMemoMapUnsafe()),
       Context.add(Scope.Scope, yield* Effect.scope),
       Context.add(Alarms, alarms),
+      Context.add(Purchases, yield* Purchases),
       Context.add(L1, connect(Context.get(operator.ports, L1), alarms)),
       Context.add(CertificateCheck, checkCertificate),
       Context.add(ProvingHost, { name, sizes: ["small", "big"], cores: 2, memory: 1_000_000 }),

@@ -6,6 +6,7 @@ import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { openTables } from "../../../src/prover/node/EmbeddedStore.ts"
 import { connectRoles } from "../../../src/prover/node/ProverNode.ts"
 import type { Database } from "../../../src/prover/store/Database.ts"
+import { Purchases } from "../../../src/prover/store/Purchases.ts"
 
 export interface ModelHost<E = never> extends Omit<HostOptions, "control" | "proves"> {
   readonly name: string
@@ -22,6 +23,7 @@ export const startModelHost = Effect.fnUntraced(function*<E = never>({ control, 
   const ports = control && (yield* Effect.provideContext(Layer.build(control.ports), context))
   const options = { ...host, control: ports && { ports }, proves: proving !== undefined }
   const { address, cluster } = yield* startHost(options).pipe(
+    Effect.provide(Purchases.layerNone),
     Effect.provideContext(Context.add(context, ProvingHost, { ...yield* ProvingHost, ...proving, name }))
   )
   return { address, roles: yield* Effect.provideContext(Layer.build(connectRoles), cluster) }

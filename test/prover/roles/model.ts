@@ -29,6 +29,8 @@ import * as ModelL1 from "../../../src/laboratory/ModelL1.ts"
 import * as ModelLedger from "../../../src/laboratory/ModelLedger.ts"
 import * as ModelProofs from "../../../src/laboratory/ModelProofs.ts"
 import type { ModelCall } from "../../../src/laboratory/ModelTransaction.ts"
+import { asSoleWriter, Fence } from "../../../src/prover/store/Fence.ts"
+import { Purchases } from "../../../src/prover/store/Purchases.ts"
 import { prover } from "../../domain/builders.ts"
 
 export const account = prover(1)
@@ -219,6 +221,8 @@ const world: Layer.Layer<Knobs | L1 | LedgerSource | ProofSystem | ModelChain.Mo
 const portsWith = <A, E>(store: Layer.Layer<A, E, ProofSystem>) =>
   Layer.mergeAll(
     Layer.provideMerge(store, world),
+    Purchases.layerNone,
+    Layer.effect(Fence, asSoleWriter(Fence)),
     Layer.succeed(SettlerOptions, modelSettling),
     Layer.succeed(CertificateCheck, checkCertificate),
     Layer.succeed(FeeOptions, {

@@ -16,7 +16,6 @@ import { RollupView } from "../../../src/chains/l1/RollupView.ts"
 import type { Database } from "../../../src/prover/store/Database.ts"
 import { Fence, FencedOff } from "../../../src/prover/store/Fence.ts"
 import { RoleLeases } from "../../../src/prover/store/RoleLeases.ts"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { connectionsTo } from "../store/connections.ts"
@@ -24,6 +23,7 @@ import { activityOf } from "../roles/outboxState.ts"
 import { databases } from "../store/databases.ts"
 import { allEvents, gwei, prover, proofBy, registerCheckpoint, rivalSettles, setAutomine, setBaseFee, settlerWorld, startNode, warp } from "./settlerWorld.ts"
 import { succeeds, until } from "../../support/until.ts"
+import { soleStore } from "../store/soleStore.ts"
 
 type World = Effect.Success<ReturnType<typeof settlerWorld>>
 
@@ -33,7 +33,7 @@ const maxFeePerGas = 20n * gwei
 const settlerOn = Effect.fnUntraced(function*(host: Context.Context<Database>, { l1 }: World) {
   const built = yield* Layer.build(
     Layer.fresh(Layer.provide(Outbox.layer, RollupView.layer)).pipe(
-      Layer.provideMerge(Layer.fresh(Layer.merge(SqlStore.layer, RoleLeases.layer))),
+      Layer.provideMerge(Layer.fresh(Layer.merge(soleStore, RoleLeases.layer))),
       Layer.provide([
         Layer.succeedContext(host),
         Alarms.layer,

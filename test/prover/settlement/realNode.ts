@@ -15,6 +15,7 @@ import { connectRoles } from "../../../src/prover/node/ProverNode.ts"
 import { FeeOptions } from "../../../src/prover/roles/fees/FeeController.ts"
 import { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
+import { Purchases } from "../../../src/prover/store/Purchases.ts"
 import type { fixedLedger } from "./fixedLedger.ts"
 import { sharedProofs } from "../../proofs/sharedProofs.ts"
 
@@ -37,6 +38,7 @@ export const realNode = (
       scene,
       ledger.layer,
       MemoryTransport.layer,
+      Purchases.layerNone,
       Layer.provideMerge(embeddedStore(":memory:"), sharedProofs),
       Layer.succeed(SettlerOptions, {
         blocksPerUpdate: 2,

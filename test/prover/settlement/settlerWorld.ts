@@ -30,6 +30,7 @@ import { Settler, SettlerOptions } from "../../../src/prover/roles/settler/Settl
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import type { Database } from "../../../src/prover/store/Database.ts"
 import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
+import { Purchases } from "../../../src/prover/store/Purchases.ts"
 import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
 import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { type Expected, isDoing } from "../roles/activity.ts"
@@ -176,6 +177,7 @@ export const startNode = Effect.fnUntraced(function*(
       Layer.succeed(L1, world.l1),
       ledger.layer,
       MemoryTransport.layer,
+      Purchases.layerNone,
       Layer.merge(SqlStore.layer, SqlJobs.layer).pipe(
         Layer.provideMerge(proofCheck),
         Layer.provideMerge(instantProofs),

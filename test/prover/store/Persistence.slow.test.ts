@@ -6,18 +6,18 @@ import { TestClock } from "effect/testing"
 import { Database } from "../../../src/prover/store/Database.ts"
 import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts"
 import { makeStoreTables } from "../../../src/prover/store/StoreTables.ts"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { prover, range, ref } from "../../domain/builders.ts"
 import { Postgres } from "../../support/postgres.ts"
 import { connectionsTo } from "./connections.ts"
 import { sqlite } from "./databases.ts"
 import { first } from "./outgoing.ts"
+import { soleStore } from "./soleStore.ts"
 
 describe("ND-1: a database that does not work for a while", () => {
   it.effect("SQLite with a full disk: proofs and transactions wait for an hour, and are kept once there is room", () =>
     Effect.gen(function*() {
-      const built = yield* Layer.build(Layer.provideMerge(SqlStore.layer, connectionsTo(yield* sqlite.fresh)))
+      const built = yield* Layer.build(Layer.provideMerge(soleStore, connectionsTo(yield* sqlite.fresh)))
       const [{ sql, trouble }, store] = [Context.get(built, Database), Context.get(built, Store)]
       const [[pages]] = yield* sql`PRAGMA page_count`.values as Effect.Effect<[[number]]>
       yield* sql`PRAGMA max_page_count = ${sql.literal(String(pages))}`

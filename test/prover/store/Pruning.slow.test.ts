@@ -5,12 +5,12 @@ import { Context, Effect, Layer, Option } from "effect"
 import { BlockNumber, Wei } from "../../../src/domain/Amount.ts"
 import { AncestryProof, Proof } from "../../../src/domain/Proof.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { prover, range, ref } from "../../domain/builders.ts"
 import { connectionsTo } from "./connections.ts"
 import { databases, sqlite } from "./databases.ts"
 import { credit, outgoing } from "./outgoing.ts"
+import { soleStore } from "./soleStore.ts"
 
 const blocksPerUpdate = 8
 const upTo = BlockNumber.make
@@ -18,7 +18,7 @@ const upTo = BlockNumber.make
 const bytes = `0x${"ab".repeat(256)}` as const
 
 const openStore = (name: string) =>
-  Effect.map(Layer.build(Layer.provideMerge(SqlStore.layer, connectionsTo(name))), (built) => ({
+  Effect.map(Layer.build(Layer.provideMerge(soleStore, connectionsTo(name))), (built) => ({
     store: Context.get(built, Store),
     sql: Context.get(built, Database).sql
   }))

@@ -7,10 +7,10 @@ import { Cause, Context, Deferred, Effect, Exit, Fiber, Layer, Option, Stream } 
 import { Database } from "../../../src/prover/store/Database.ts"
 import { Fence, FencedOff } from "../../../src/prover/store/Fence.ts"
 import { type RoleLease, RoleLeases } from "../../../src/prover/store/RoleLeases.ts"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { databases, type TestDatabase } from "./databases.ts"
 import { credit, first, second, variant } from "./outgoing.ts"
+import { soleStore } from "./soleStore.ts"
 
 const address = (port: number) => ({ host: "10.0.0.1", port })
 
@@ -19,7 +19,7 @@ const hostsOf = Effect.fnUntraced(function*({ hosts }: TestDatabase, count: numb
   return yield* Effect.forEach(
     yield* hosts(count),
     Effect.fnUntraced(function*(host) {
-      const built = yield* Layer.build(Layer.fresh(Layer.merge(SqlStore.layer, RoleLeases.layer)).pipe(Layer.provide(Layer.succeedContext(host))))
+      const built = yield* Layer.build(Layer.fresh(Layer.merge(soleStore, RoleLeases.layer)).pipe(Layer.provide(Layer.succeedContext(host))))
       return { database: Context.get(host, Database), leases: Context.get(built, RoleLeases), store: Context.get(built, Store) }
     })
   )

@@ -4,15 +4,15 @@ import { Effect, Layer, Option } from "effect"
 import { BlockNumber, Wei } from "../../../src/domain/Amount.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { AncestryProof, Proof } from "../../../src/domain/Proof.ts"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Outgoing } from "../../../src/domain/outbox/Outgoing.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { prover, range, ref } from "../../domain/builders.ts"
 import { connectionsTo } from "./connections.ts"
 import { databases, type TestDatabase } from "./databases.ts"
 import { credit, expectedOf, first, outgoing, second, variant } from "./outgoing.ts"
+import { soleStore } from "./soleStore.ts"
 
-const open = (name: string) => SqlStore.layer.pipe(Layer.provide(connectionsTo(name)))
+const open = (name: string) => soleStore.pipe(Layer.provide(connectionsTo(name)))
 
 /** Uses a new store. */
 const once = <A, E>({ fresh }: TestDatabase, use: Effect.Effect<A, E, Store>) => Effect.flatMap(fresh, (name) => Effect.provide(use, open(name)))

@@ -8,13 +8,13 @@ import { toHex32 } from "../../../src/domain/Hash.ts"
 import { Proof } from "../../../src/domain/Proof.ts"
 import { layerSqlite, SqliteOpenError } from "../../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Outgoing, Variant } from "../../../src/domain/outbox/Outgoing.ts"
 import { ExpectedCredit, Store } from "../../../src/prover/store/Store.ts"
 import { range, ref } from "../../domain/builders.ts"
 import { credit, hashOf, second } from "./outgoing.ts"
+import { soleStore } from "./soleStore.ts"
 
-const open = (file: string) => SqlStore.layer.pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(file)))
+const open = (file: string) => soleStore.pipe(Layer.provide(SqliteDatabase.layer), Layer.provide(layerSqlite(file)))
 
 describe("the tables of the store", () => {
   it.effect("a file of a newer version is refused, and the message names the way out", () =>

@@ -8,17 +8,17 @@ import { BlockNumber, Wei } from "../../../src/domain/Amount.ts"
 import { AncestryProof } from "../../../src/domain/Proof.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
 import { RoleLeases } from "../../../src/prover/store/RoleLeases.ts"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { prover, range, ref } from "../../domain/builders.ts"
 import { connectionsTo } from "./connections.ts"
 import { databases, type TestDatabase } from "./databases.ts"
 import { credit, first, outgoing, second, variant } from "./outgoing.ts"
+import { soleStore } from "./soleStore.ts"
 
 type Services = Store | RoleLeases | Database
 
 const onNew = <E>({ fresh }: TestDatabase, use: Effect.Effect<void, E, Services>) =>
-  Effect.flatMap(fresh, (name) => Effect.provide(use, Layer.merge(SqlStore.layer, RoleLeases.layer).pipe(Layer.provideMerge(connectionsTo(name)))))
+  Effect.flatMap(fresh, (name) => Effect.provide(use, Layer.merge(soleStore, RoleLeases.layer).pipe(Layer.provideMerge(connectionsTo(name)))))
 
 const start = BlockNumber.make(0)
 

@@ -5,11 +5,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option } from "effect"
 import { spawn } from "node:child_process"
-import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
 import { connectionsTo } from "./connections.ts"
 import { databases, type TestDatabase } from "./databases.ts"
 import { credit, expectedOf, first, outgoing, second, variant } from "./outgoing.ts"
+import { soleStore } from "./soleStore.ts"
 
 /** The stores of so many hosts; all make the tables at once. */
 const storesOf = ({ hosts }: TestDatabase, count: number) =>
@@ -18,7 +18,7 @@ const storesOf = ({ hosts }: TestDatabase, count: number) =>
     (all) =>
       Effect.forEach(
         all,
-        (host) => Effect.map(Layer.build(Layer.fresh(SqlStore.layer).pipe(Layer.provide(Layer.succeedContext(host)))), (built) => Context.get(built, Store)),
+        (host) => Effect.map(Layer.build(Layer.fresh(soleStore).pipe(Layer.provide(Layer.succeedContext(host)))), (built) => Context.get(built, Store)),
         {
           concurrency: "unbounded"
         }
@@ -117,7 +117,7 @@ for (const database of databases()) {
             assert.deepStrictEqual(yield* store.unauditedCredits, [expectedOf(first.id)])
             assert.isFalse(yield* store.putOutgoing(second, []))
           }),
-          SqlStore.layer.pipe(Layer.provide(connectionsTo(name)))
+          soleStore.pipe(Layer.provide(connectionsTo(name)))
         )
       }).pipe(Effect.scoped))
   })

@@ -28,6 +28,7 @@ import { watchProfit } from "./ProfitWatch.ts"
 import { pruneBehind } from "./Retention.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
+import type { Fence } from "../../store/Fence.ts"
 import { SettlerOptions } from "../settler/Settler.ts"
 
 /** The operator's settings for claims. */
@@ -187,7 +188,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       /** Whether the operator has asked for a claim that is not sent yet. */
       let isAsked = false
       /** Claims this node's credit if it is worth the gas or the operator asked for it, and returns the state of the claim. */
-      const claim = Effect.fnUntraced(function*({ block, own }: Rollup): Effect.fn.Return<Claiming, Failure> {
+      const claim = Effect.fnUntraced(function*({ block, own }: Rollup): Effect.fn.Return<Claiming, Failure, Fence> {
         const claimable = own.credited - own.claimed
         if (claimable === 0n) isAsked = false
         if (claimable < claimAtLeast && !isAsked) return { _tag: "TooLittle", claimable, claimAtLeast }

@@ -13,6 +13,7 @@ import { Store } from "../../store/Store.ts"
 import { makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { shortAmount } from "../../../domain/Ether.ts"
+import type { Fence } from "../../store/Fence.ts"
 
 /** The operator's flagging policy. */
 export interface FlagOptions extends FlagPolicy {
@@ -86,5 +87,5 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
     return { _tag: "FlagSent", epoch: epoch.success, again: false } satisfies Flagging
   })
 
-  return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging, never, Alarms> => orObstacle(look(low, newest))
+  return (low: LowMargin | undefined, newest: Header): Effect.Effect<Flagging, never, Alarms | Fence> => orObstacle(look(low, newest))
 })

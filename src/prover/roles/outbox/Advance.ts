@@ -10,6 +10,7 @@ import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
+import type { Fence } from "../../store/Fence.ts"
 import { readAccount, readFlight } from "./Facts.ts"
 import { makeOrObstacle } from "./OrObstacle.ts"
 import { type Look, publish, type Sender } from "./Sender.ts"
@@ -113,7 +114,7 @@ export const advance = Effect.fn("Outbox.advance")(function*(sender: Sender) {
 })
 
 /** An idle loop sleeps until L1 has a new block or a role has stored a transaction, on any host. */
-export const run = (sender: Sender, tick: Duration.Input): Effect.Effect<never> =>
+export const run = (sender: Sender, tick: Duration.Input): Effect.Effect<never, never, Fence> =>
   Effect.suspend(() => {
     const wakeup = new Wakeup()
     const orObstacle = makeOrObstacle("send its transactions")

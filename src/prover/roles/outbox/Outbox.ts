@@ -25,6 +25,7 @@ import type { Hold, OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import type { OutboxPolicy, Weight } from "../../../domain/outbox/NextStep.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import type { Fence } from "../../store/Fence.ts"
 import { Store } from "../../store/Store.ts"
 import { advance, run } from "./Advance.ts"
 import { ConfirmedEarnings } from "./Earnings.ts"
@@ -46,7 +47,7 @@ export class Outbox extends Context.Service<Outbox, {
    * Signs and stores a transaction, which the loop then sends. Fails if another one is pending, if L1 would refuse
    * it, if its gas costs more than it is worth, or if the operator's budget is exhausted.
    */
-  readonly offer: (intent: Intent) => Effect.Effect<void, OutboxBusy | CallRefused | L1Unavailable>
+  readonly offer: (intent: Intent) => Effect.Effect<void, OutboxBusy | CallRefused | L1Unavailable, Fence>
   /** Checks a transaction's price before the transaction is built, and fails as {@link offer} would. */
   readonly weigh: (weight: NamedWeight) => Effect.Effect<void, OutboxBusy | L1Unavailable>
   /** The present terms as a pure function, for a role that chooses among transactions of at most this weight. */
@@ -56,9 +57,9 @@ export class Outbox extends Context.Service<Outbox, {
   /** Sets whether updates may cost more than they earn. That can begin while one is pending. */
   readonly setOverdue: (overdue: boolean) => void
   /** The loop. One fiber of an operator runs it. While a transaction is pending, it looks once in each `tick`. */
-  readonly run: (tick: Duration.Input) => Effect.Effect<never>
+  readonly run: (tick: Duration.Input) => Effect.Effect<never, never, Fence>
   /** One round of the loop. Returns whether there was a transaction to work on. */
-  readonly advance: Effect.Effect<boolean, OutboxBusy | L1Unavailable>
+  readonly advance: Effect.Effect<boolean, OutboxBusy | L1Unavailable, Fence>
   /** The state as of the loop's last round, then every change. */
   readonly changes: Stream.Stream<OutboxState>
 }>()("lignum/Outbox") {

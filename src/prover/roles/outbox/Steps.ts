@@ -14,6 +14,7 @@ import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { awaitSignature, publish, reportHold, type Sender } from "./Sender.ts"
 import { shortAmount } from "../../../domain/Ether.ts"
+import type { Fence } from "../../store/Fence.ts"
 
 /** One round of work on a transaction. */
 export interface Round {
@@ -22,7 +23,7 @@ export interface Round {
 }
 
 type StepOf<Tag extends Step["_tag"]> = Extract<Step, { readonly _tag: Tag }>
-type Performed = Effect.Effect<void, OutboxBusy | L1Unavailable | TransactionForeign>
+type Performed = Effect.Effect<void, OutboxBusy | L1Unavailable | TransactionForeign, Fence>
 
 export const performNextStep = (sender: Sender, round: Round): Performed => {
   const step = nextStep(sender.policy, round.account, round.flight, sender.memory.overdue)

@@ -9,11 +9,12 @@ import type { OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import { day } from "../../../domain/outbox/Budget.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
+import type { Fence } from "../../store/Fence.ts"
 import type { TransactionUnreadable } from "../../store/Store.ts"
 import { recentAccount } from "./Facts.ts"
 import { holdBack, type Sender } from "./Sender.ts"
 
-type Stored<A> = Effect.Effect<A, OutboxBusy | L1Unavailable>
+type Stored<A> = Effect.Effect<A, OutboxBusy | L1Unavailable, Fence>
 
 /** What L1 charged for a nonce, if it shows that. */
 const spendingOf = Effect.fnUntraced(function*({ l1 }: Sender, nonce: number) {

@@ -7,7 +7,7 @@ import { L1 } from "../../../chains/l1/L1.ts"
 import type { BlockRef } from "../../../domain/Block.ts"
 import type { Condition } from "../../../domain/Condition.ts"
 import { type Atom, type AtomKey, atomKey } from "../../../domain/planning/Atom.ts"
-import { budgetLacks } from "../../../domain/planning/Buying.ts"
+import { budgetLacks, type Prices } from "../../../domain/planning/Buying.ts"
 import { type LedgerPlan, LedgerPlanner, type PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
@@ -17,7 +17,7 @@ import type { Proof, ProofSystemId } from "../../../domain/Proof.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { describeError } from "../../../platform/errors/InnermostReason.ts"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
-import { PriceNews } from "../../../domain/fees/PriceAhead.ts"
+import { priceAheadAt, type PriceNews } from "../../../domain/fees/PriceAhead.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
 import { SteadyTime } from "../../../platform/time/SteadyTime.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
@@ -56,7 +56,6 @@ interface Parts {
   readonly planner: LedgerPlanner
   /** The planner's time. Its waits and estimates must outlast a step of the wall clock. */
   readonly time: SteadyTime
-  readonly price: PriceNews
   readonly pace: Effect.Success<typeof makePlanPace>
   readonly asked: AskedProofs
   /** The pauses of quarantined work. */
@@ -74,28 +73,31 @@ interface Parts {
   readonly kept: PubSub.PubSub<{ readonly proof: Proof; readonly own: boolean }>
 }
 
+type Needs = Alarms | L1 | ProofSystem | ProverPool | Purchases | Scope.Scope
+
 export class Planning {
   readonly parts: Parts
   /** Of the redundant proofs that wait for a worker, only the first one polls. */
   readonly #turnLine = Semaphore.makeUnsafe(1)
   #failuresInRow = 0
+  #prices: Prices | undefined
 
-  constructor(parts: Parts) {
+  constructor(parts: Parts, prices: Prices | undefined) {
     this.parts = parts
+    this.#prices = prices
   }
 
-  static readonly make: Effect.Effect<Planning, never, Alarms | L1 | ProofSystem | ProverPool | Scope.Scope> = Effect.gen(function*() {
+  static readonly make: Effect.Effect<Planning, never, Needs> = Effect.gen(function*() {
     const [options, proofs, pool] = [yield* PlannerOptions, yield* ProofSystem, yield* ProverPool]
     const [{ account }, time, purchases] = [yield* L1, yield* SteadyTime.make, yield* Purchases]
     const planner = new LedgerPlanner({ ...settingsOf(options, account, proofs), buys: purchases !== undefined }, time.now())
-    planner.prices = purchases && (yield* purchases.prices)
+    const prices = purchases && (yield* purchases.prices)
     return new Planning({
       planner,
       purchases,
       time,
       pace: yield* makePlanPace,
       asked: yield* AskedProofs.make(pool),
-      price: new PriceNews(),
       pauses: yield* FiberMap.make<AtomKey, void, never>(),
       pool,
       system: proofs.id,
@@ -104,7 +106,7 @@ export class Planning {
       tell: yield* makeSharingAlarms(account),
       view: yield* SubscriptionRef.make<PlannerView | undefined>(undefined),
       kept: yield* PubSub.sliding<{ readonly proof: Proof; readonly own: boolean }>(keptAhead)
-    })
+    }, prices)
   })
 
   /** Adds a verified and stored proof to the forest. Returns whether it is new. */
@@ -151,32 +153,35 @@ export class Planning {
   }
 
   readonly #readPrices = Effect.fnUntraced(function*(this: Planning) {
-    const { alarms, planner, purchases } = this.parts
+    const { alarms, purchases } = this.parts
     if (purchases === undefined) return
     const prices = yield* purchases.prices
-    planner.prices = prices
+    this.#prices = prices
     const short = budgetLacks(prices)
     yield* alarms.observe("the budget for proofs", short && { _tag: "ProofBudgetSpent", ...short })
   })
 
   /** Plans now, and then whenever a plan is due. */
-  run(): Effect.Effect<never> {
-    return this.parts.pace.follow(Effect.suspend(() => this.#plan()))
+  run(news: () => PriceNews): Effect.Effect<never> {
+    return this.parts.pace.follow(Effect.suspend(() => this.#plan(news)))
   }
 
   /** Returns the milliseconds until the next plan, unless something happens. */
-  readonly #plan = Effect.fnUntraced(function*(this: Planning) {
-    const { asked, options, pace, planner, price, tell, time } = this.parts
+  readonly #plan = Effect.fnUntraced(function*(this: Planning, news: () => PriceNews) {
+    const { asked, options, pace, planner, tell, time } = this.parts
     const now = time.now()
-    planner.skew = time.skew
     yield* asked.takeOver({
       tip: planner.tip.number,
       hashAt: (number) => planner.hashAt(number),
       adopt: (number) => planner.adopt(number, now),
       prove: (atom, work) => this.#prove(atom, work)
     })
-    const ahead = price.aheadAt(BigInt(Math.floor((now + time.skew) / 1_000)), options.pricing)
-    const plan = planner.decide(now, yield* options.reservationPrice, ahead)
+    const plan = planner.decide(now, {
+      reservationPrice: yield* options.reservationPrice,
+      priceAhead: priceAheadAt(BigInt(Math.floor((now + time.skew) / 1_000)), news(), options.pricing),
+      prices: this.#prices,
+      skew: time.skew
+    })
     yield* this.#perform(plan, now)
     yield* tell(planner)
     if (plan.start.length + plan.stop.length === 0 && !pace.showsAgain(now)) return hintsShownEvery
@@ -234,15 +239,16 @@ export class Planning {
   readonly #hearFailure = Effect.fnUntraced(function*(this: Planning, atom: Atom, message: string, offered: Allowance) {
     const { planner, time } = this.parts
     yield* this.#readPrices()
-    const offersMore = offered.cover.size === 0 && planner.allowanceFor(atom, time.now()).cover.size > 0
-    yield* offersMore || planner.declines(atom, time.now()) ? Effect.logDebug(message) : this.#backOff(atom, message)
+    const offersMore = offered.cover.size === 0 && planner.allowanceFor(atom, time.now(), this.#prices).cover.size > 0
+    const isRefused = offersMore || planner.declines(atom, time.now(), this.#prices)
+    yield* isRefused ? Effect.logDebug(message) : this.#backOff(atom, message)
   })
 
   /** Waits until the proof exists or has been given up. After a failure, the next plan starts the work again. */
   readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork) {
     const { pace, planner, pool, purchases, system, time } = this.parts
     const unit = yield* ledgerUnit
-    const allowance = planner.allowanceFor(atom, time.now())
+    const allowance = planner.allowanceFor(atom, time.now(), this.#prices)
     const worth = purchases && { worth: allowance.worth }
     yield* (work.kind === "block" ? pool.proveBlock({ block: work.block, system, ...worth }) : pool.merge({ parts: work.parts, ...worth })).pipe(
       // The planner sets money aside for a proof until it has it. By then, it must know that the money is spent.

@@ -172,7 +172,7 @@ const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) 
   yield* fibers.fork(planning.followPrices())
   const prefetcher = yield* HostPrefetcher
   if (prefetcher !== undefined) yield* fibers.fork(prefetchWitnesses(planning, prefetcher))
-  return yield* planning.run()
+  return yield* planning.run(() => feed.priceNews)
 })
 
 export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof TreePlannerRpcs>>()("lignum/TreePlanner") {

@@ -13,6 +13,7 @@ import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParam
 import { wantsBooking } from "../../../domain/settling/Booking.ts"
 import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
+import type { Fence } from "../../store/Fence.ts"
 import { lastRetry } from "../../store/LastRetry.ts"
 import { Store } from "../../store/Store.ts"
 import { makeOrObstacle } from "../outbox/OrObstacle.ts"
@@ -37,7 +38,7 @@ const dueBooking = Effect.fnUntraced(function*(configured: ProtocolParameters, s
 export const bookRuns = Effect.fnUntraced(function*(
   configured: ProtocolParameters,
   tick: Duration.Input
-): Effect.fn.Return<never, never, Alarms | L1 | Outbox | ProofSystem | RollupView | Store> {
+): Effect.fn.Return<never, never, Alarms | Fence | L1 | Outbox | ProofSystem | RollupView | Store> {
   const { account } = yield* L1
   const outbox = yield* Outbox
   const { changes } = yield* RollupView

@@ -68,7 +68,7 @@ export class FactReader {
     this: FactReader,
     seen: Rollup,
     { completeTo, heaviest, provers: members, share }: PlannerView
-  ): Effect.fn.Return<SettlingFacts, L1Unavailable, L1 | ProofSystem> {
+  ): Effect.fn.Return<SettlingFacts, L1Unavailable, L1 | ProofSystem | Purchases> {
     const { behind, block: { timestamp }, checkpoints, provers, revertDueAt, switchedOff, tip, updatedAt } = seen
     if (this.#known === undefined || !stillHolds(this.#known, seen)) {
       const askTurn = this.#askTurn

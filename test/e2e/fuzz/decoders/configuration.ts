@@ -20,6 +20,7 @@ import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { FeeController, FeeOptions } from "../../../../src/prover/roles/fees/FeeController.ts"
 import { Settler } from "../../../../src/prover/roles/settler/Settler.ts"
 import { TreePlanner } from "../../../../src/prover/roles/planner/TreePlanner.ts"
+import { asSoleWriter, Fence } from "../../../../src/prover/store/Fence.ts"
 import { prover } from "../../../domain/builders.ts"
 import type { Decoder } from "../Decoder.ts"
 import { accountOf, startNode } from "./node.ts"
@@ -104,7 +105,10 @@ export const nodeConfig: Decoder = {
     const { operator } = yield* startNode()
     const surroundings = yield* Effect.provideContext(roleSurroundings, operator.ports)
     const signer = privateKeyToAccount(toHex32(1n))
-    const roles = Layer.mergeAll(FeeController.layer, Settler.layer, TreePlanner.layer).pipe(Layer.provideMerge(RoleFibers.layer))
+    const roles = Layer.mergeAll(FeeController.layer, Settler.layer, TreePlanner.layer).pipe(
+      Layer.provideMerge(RoleFibers.layer),
+      Layer.provide(Layer.effect(Fence, asSoleWriter(Fence)))
+    )
 
     const start = Effect.fnUntraced(function*(config: NodeConfig) {
       yield* Layer.build(Layer.provide(l1Port(config.l1, deployment, signer), Alarms.layer))

@@ -12,11 +12,11 @@ import { Database } from "../../../../src/prover/store/Database.ts"
 import { RoleLeases } from "../../../../src/prover/store/RoleLeases.ts"
 import { layerSqlite } from "../../../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../../../src/prover/store/SqliteDatabase.ts"
-import * as SqlStore from "../../../../src/prover/store/SqlStore.ts"
 import { Store } from "../../../../src/prover/store/Store.ts"
 import { prover, range, ref } from "../../../domain/builders.ts"
 import { bytesOf, can, spec } from "../../../prover/jobs/conformance.ts"
 import { credit, first, second, variant } from "../../../prover/store/outgoing.ts"
+import { soleStore } from "../../../prover/store/soleStore.ts"
 import type { Decoder } from "../Decoder.ts"
 
 export const jobName: Decoder = {
@@ -82,7 +82,7 @@ export const storedRow: Decoder = {
   name: "stored-row",
   source: "another host of the operator, or a damaged disk: rows of the store, as roles read them",
   open: Effect.gen(function*() {
-    const built = yield* Layer.build(Layer.merge(SqlStore.layer, RoleLeases.layer).pipe(Layer.provideMerge(newDatabase)))
+    const built = yield* Layer.build(Layer.merge(soleStore, RoleLeases.layer).pipe(Layer.provideMerge(newDatabase)))
     const store = Context.get(built, Store)
     const leases = Context.get(built, RoleLeases)
     const ancestry = new AncestryProof({ system: "groth16", end: ref(3).hash, via: [], checkpointBlock: ref(4).hash, bytes: "0x01" })

@@ -9,6 +9,7 @@ import { JobId, JobSpec } from "../../../../src/prover/jobs/Jobs.ts"
 import { nonceIn } from "../../../../src/laboratory/ModelChain.ts"
 import { hashOf, ModelTransaction, rawOf } from "../../../../src/laboratory/ModelTransaction.ts"
 import { Wei } from "../../../../src/domain/Amount.ts"
+import { asSoleWriter } from "../../../../src/prover/store/Fence.ts"
 import { firstSystemOf } from "../World.ts"
 import { type Episode, episodes, lasting, noUpdate } from "./Episode.ts"
 import { type Stage, wait } from "./Stage.ts"
@@ -112,7 +113,7 @@ const plantedTransaction = (stage: Stage): Episode => ({
     const raw = rawOf(
       new ModelTransaction({ sender: account, nonce, ...fees, call: { kind: "fund", amount: Wei.make(7n) } })
     )
-    const plant = store.putOutgoing(storedAs({ key: "planted", nonce }, raw, hashOf(raw)), [])
+    const plant = store.putOutgoing(storedAs({ key: "planted", nonce }, raw, hashOf(raw)), []).pipe(asSoleWriter)
     yield* Effect.forkScoped(Effect.repeat(plant, { schedule: Schedule.spaced("1 second"), until: (isKept) => isKept }))
   }),
   alarms: ["StoredTransactionForeign"],
@@ -132,7 +133,7 @@ const secondWriter = (stage: Stage): Episode => {
     const isKept = yield* store.putOutgoing(
       storedAs(model, HexBytes.make("0x01"), TransactionHash.make(toHex32(1n))),
       []
-    )
+    ).pipe(asSoleWriter)
     if (isKept) journal.violate("once", `${stage.node.name} stores ${what}`)
     return undefined
   })

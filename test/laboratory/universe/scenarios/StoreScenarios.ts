@@ -11,6 +11,7 @@ import { inJson } from "../../../../src/prover/store/Rows.ts"
 import { makeStoreTables } from "../../../../src/prover/store/StoreTables.ts"
 import { modelBlockProof } from "../../../../src/laboratory/ModelProofs.ts"
 import { simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
+import { asSoleWriter } from "../../../../src/prover/store/Fence.ts"
 import { foreignProof, joinAs } from "./Peer.ts"
 import { type Scenario, type Stage, wait } from "./Stage.ts"
 import { slowDown } from "./StallScenarios.ts"
@@ -112,7 +113,7 @@ const oldRows: Scenario = Effect.fnUntraced(function*(stage) {
   const now = Math.floor(yield* Clock.currentTimeMillis)
   const old = [[0, "abandoned", 2], [1, "confirmed", 8], [2, "confirmed", 2], [100, "abandoned", 0]] as const
   for (const [nonce, state, days] of old) {
-    yield* store.putOutgoing(transaction(nonce, `key ${nonce}`, nonce), [credit])
+    yield* store.putOutgoing(transaction(nonce, `key ${nonce}`, nonce), [credit]).pipe(asSoleWriter)
     yield* sql`UPDATE outgoing SET state = ${state}, ended_at = ${now - days * day} WHERE nonce = ${nonce}`
   }
   yield* addProofs("another")
@@ -159,6 +160,6 @@ const writtenTwice: Scenario = Effect.fnUntraced(function*(stage) {
   stage.same("the pending transaction", Option.getOrUndefined(yield* store.inFlight)?.id, first.id)
   yield* store.settleOutgoing(first.id, "confirmed")
   stage.same("a confirmed transaction that is signed again", yield* put(first), false)
-})
+}, asSoleWriter)
 
 export const storeScenarios = { oldStore, oldRows, damagedRows, writtenTwice }
