@@ -182,7 +182,10 @@ const make = Effect.fnUntraced(function*(account: Address) {
         return systems.has(system) && (isOwnSystem || verifyingKeys === modelVerifyingKeys(modelSystemOf(system), keys))
       }),
     deployedRules: Effect.map(chain.head, ({ state }) => rulesOf(state.parameters)),
-    deployedParameters: () => Effect.map(chain.head, ({ state }) => state.parameters),
+    deployedParameters: (_, predecessors = Infinity) =>
+      Effect.map(chain.blocks, (blocks) => {
+        return blocks.findLast(({ state }) => state.office.predecessors.length <= predecessors)!.state.parameters
+      }),
     turn: nextTurn(turnAt, chain.fillsSlots),
     redundancyClaim: (to) => Effect.map(chain.head, ({ state }) => state.boundaries.get(to)?.claim ?? 0n),
     reputationOf: (owner) => Effect.map(view(owner), ({ account: { reputation, updates } }) => ({ reputation, updates: BigInt(updates) })),

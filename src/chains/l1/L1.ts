@@ -261,8 +261,14 @@ export class L1 extends Context.Service<L1, {
   readonly takesProofs: (system: number, verifyingKeys: Bytes32, stateUpdate?: Address) => Effect.Effect<boolean, L1Unavailable>
   /** The market's rules of the contracts in office. After an upgrade, they differ from an older `join.json` (ST-10). */
   readonly deployedRules?: Effect.Effect<MarketRules, L1Unavailable> | undefined
-  /** The configured parameters, with those that the state update in office has in their place. */
-  readonly deployedParameters?: ((configured: ProtocolParameters) => Effect.Effect<ProtocolParameters, L1Unavailable>) | undefined
+  /**
+   * The configured parameters, with those of a state update in their place.
+   *
+   * @param predecessors how many came before that state update. Default: it is the one in office
+   */
+  readonly deployedParameters?:
+    | ((configured: ProtocolParameters, predecessors?: number) => Effect.Effect<ProtocolParameters, L1Unavailable>)
+    | undefined
   /** The current race or turn, as of the time of the next block. */
   readonly turn: Effect.Effect<Turn, L1Unavailable>
   /** The commitment that L1 compares a redundant proof with, by the update's last block. Zero if L1 accepts none (RW-4). */

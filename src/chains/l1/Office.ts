@@ -66,8 +66,24 @@ export const makeOffice = <E>(
       return Effect.flatMap(asked, (found) => found === current ? Effect.void : Effect.fail(error))
     })
 
+  /** The state updates up to the one in office, oldest first. */
+  let line: ReadonlyArray<Address> = [first]
+
+  /** The state update that had so many predecessors. */
+  const after = Effect.fnUntraced(function*(predecessors: number): Effect.fn.Return<Address, E> {
+    if (predecessors >= line.length) askedAt = Number.NEGATIVE_INFINITY
+    const newest = yield* present
+    return yield* ask("CheckpointRegistry.predecessorOf", async () => {
+      if (line.at(-1) !== newest) {
+        line = [newest, ...await predecessorsOf(client, { registry, stateUpdate: first }, newest)].toReversed()
+      }
+      return line[predecessors] ?? Promise.reject(new LogsUnusable("an upgrade that events tell of is not active yet"))
+    })
+  })
+
   return {
     present,
+    after,
     checkForReading,
     /** The last answer. */
     last: (): Address => current,

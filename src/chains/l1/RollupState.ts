@@ -57,6 +57,8 @@ export type SeenRevert = typeof SeenRevert.Type
 const UpdateFound = Schema.Struct({
   /** The first block that the update is paid for. Blocks that were already proven are excluded (ST-1). */
   first: BlockNumber,
+  /** How many state updates came before the one that executed it. Absent in the states of versions up to 0.7.0. */
+  predecessors: Schema.optionalKey(Schema.Int),
   /** The holder of the turn, or `null` in the race. */
   holder: Schema.NullOr(Address),
   /** The bounty that L1 offered for it, in wei. */
@@ -279,6 +281,7 @@ const settled = (before: RollupState, event: StateUpdated, account: Address): Ro
     ...deed,
     update: {
       first: BlockNumber.make(event.from.number + 1),
+      predecessors: state.predecessors,
       holder: inTurn?.holder ?? null,
       bounty: inTurn?.bounty ?? 0n,
       checkpoints: state.beyond.slice(0, passed.length + 1).map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),

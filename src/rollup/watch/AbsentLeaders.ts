@@ -7,7 +7,7 @@
 import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { Address } from "../../domain/Hash.ts"
 import type { MissedRun } from "../../domain/settling/Leading.ts"
-import { type Events, only } from "./Activity.ts"
+import { type Events, only, sinceUpgrade } from "./Activity.ts"
 import type { WatchedState } from "./WatchedState.ts"
 
 /** The missed runs from which a prover is absent. If it shows no work at all, one is enough: a day may have no more. */
@@ -25,7 +25,7 @@ export const absentLeadersIn = (
   { leadTime, updateBlocks }: MarketRules
 ): ReadonlyArray<Address> => {
   if (!leadTime) return []
-  const updates = only(events, "StateUpdated")
+  const updates = only(sinceUpgrade(events), "StateUpdated")
   const joinedAt = new Map(only(events, "ProverRegistered").map(({ at, prover }) => [prover, at.timestamp]))
   const credited = new Set(only(events, "Credited").map(({ account }) => account))
   return provers.filter((prover) => {

@@ -14,6 +14,11 @@ export const only = <Tag extends L1Event["_tag"]>(events: Events, tag: Tag): Arr
   return events.filter((event): event is Tagged<Tag> => event._tag === tag)
 }
 
+/** The events under the rules of the active state update. */
+export const sinceUpgrade = (events: Events): Events => {
+  return events.slice(events.findLastIndex(({ _tag }) => _tag === "SuccessorInstalled") + 1)
+}
+
 export const total = (events: ReadonlyArray<{ readonly amount: bigint }>): bigint => {
   return events.reduce((sum, { amount }) => sum + amount, 0n)
 }

@@ -6,16 +6,15 @@ import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { type Miss, missesAfter } from "../../domain/settling/Booking.ts"
 import { missedRunOf, nextLed } from "../../domain/settling/Leading.ts"
-import type { Events } from "./Activity.ts"
+import { type Events, sinceUpgrade } from "./Activity.ts"
 import type { Summary } from "./Status.ts"
 import type { WatchedState } from "./WatchedState.ts"
 
 /** A run that was booked before the window does not count. */
 const missesIn = (events: Events): ReadonlyArray<Miss> => {
-  const sinceUpgrade = events.slice(events.findLastIndex(({ _tag }) => _tag === "SuccessorInstalled") + 1)
   let line: ReadonlyArray<Booking> = []
   let misses: ReadonlyArray<Miss> = []
-  for (const event of sinceUpgrade) {
+  for (const event of sinceUpgrade(events)) {
     if (event._tag === "RunBooked") line = [...line, event.booking]
     if (event._tag === "ProverLeft") misses = misses.filter(({ prover }) => prover !== event.prover)
     if (event._tag !== "StateUpdated") continue

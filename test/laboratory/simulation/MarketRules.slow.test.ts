@@ -251,6 +251,26 @@ describe("a rollup with all market rules", () => {
       ledger: { blockTime: Duration.minutes(1), length: 1_000, demand: (number) => BigInt(number % 2) * 1_000n }
     }))))
 
+  virtual("RW-11: each update is audited by the contract that paid it, and the fund by the active one", () =>
+    Effect.gen(function*() {
+      const node = yield* start(accounts[0], { planning: { sharing: sharingOf(defaultParameters, false) } })
+      for (const [index, updateGas] of [900_000, 700_000, 4_000_000_000].entries()) {
+        yield* settles(index + 1)
+        assert.deepStrictEqual(node.codes, new Set())
+        const refunds = [{ updateGas, blockGas: 1_000, ancestryGas: 0, stepGas: 0, stepHeaders: 1 }]
+        yield* (yield* ModelChain).amend((state, now) => {
+          const named = { stateUpdate: simulatedAccount(7 + index), systems: state.systems, rules: { refunds }, dueAt: now }
+          return Result.getOrThrow(installSuccessor({ ...state, office: { ...state.office, named } }, now))
+        })
+      }
+      yield* pass(10 * minute)
+      assert.deepStrictEqual(node.codes, new Set(["SettlementFundLow"]))
+      assert.isAtLeast((yield* auditOf(node)).checkedBlocks, 6)
+    }).pipe(Effect.provide(world("upgrades", {
+      parameters: new ProtocolParameters({ ...parameters, market: { ...market, assignedBlocks: false } }),
+      settlementFund: ether
+    }))))
+
   virtual("FM-8: a node without a cost follows a petition, and settles again after the raise", () =>
     Effect.gen(function*() {
       const flagging = { costPerGas: 0n, minMargin: 0n, leafShare: 10_000, flagAfter: 120n }

@@ -78,8 +78,8 @@ export const makeDeployedParameters = (
   vault: Address
 ): NonNullable<L1["Service"]["deployedParameters"]> => {
   const known = new Map<Address, ProtocolParameters>()
-  return Effect.fnUntraced(function*(configured) {
-    const stateUpdate = yield* office.present
+  return Effect.fnUntraced(function*(configured, predecessors) {
+    const stateUpdate = yield* predecessors === undefined ? office.present : office.after(predecessors)
     const parameters = known.get(stateUpdate) ??
       (yield* ask("StateUpdate's parameters", () => readParameters(client, { stateUpdate, vault }, configured)))
     known.set(stateUpdate, parameters)

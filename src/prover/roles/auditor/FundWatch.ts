@@ -4,18 +4,22 @@
 import { Effect, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
-import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
+import { askParameters } from "../../../chains/l1/RulesInOffice.ts"
+import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { fullUpdateCost } from "../../../domain/fees/MarketSizing.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 
 export const watchFund = Effect.fnUntraced(function*(
-  rules: MarketRules
+  configured: ProtocolParameters
 ): Effect.fn.Return<void, never, Alarms | L1 | RollupView> {
   const alarms = yield* Alarms
   const l1 = yield* L1
   const { changes } = yield* RollupView
 
-  const look = Effect.fnUntraced(function*({ books: { settlementFund: holds = 0n } }: Rollup) {
+  const look = Effect.fnUntraced(function*(seen: Rollup) {
+    const holds = seen.books.settlementFund ?? 0n
+    const rules = rulesOf(yield* askParameters(l1, seen, configured))
     // Providers count requests, and a fund that suffices at any base fee needs none.
     if (holds >= fullUpdateCost(rules, rules.refundMaxBaseFee)) return yield* alarms.observe("the fund", undefined)
     const needed = fullUpdateCost(rules, (yield* l1.gasMarket).baseFee)

@@ -6,7 +6,7 @@ import { Context, Duration, Effect, Equal, Layer, Option, Schema, Stream, Subscr
 import { Rpc, RpcGroup } from "effect/rpc"
 import { BlockNumber, Wei } from "../../../domain/Amount.ts"
 import { Books, Difference, unallocated } from "../../../domain/contracts/Audit.ts"
-import { hasFund, rulesOf } from "../../../domain/contracts/MarketRules.ts"
+import { hasFund } from "../../../domain/contracts/MarketRules.ts"
 import { ether, exactEther } from "../../../domain/Ether.ts"
 import { Address } from "../../../domain/Hash.ts"
 import { Profit } from "../../../domain/outbox/Profit.ts"
@@ -27,7 +27,7 @@ import { Outbox } from "../outbox/Outbox.ts"
 import { watchProfit } from "./ProfitWatch.ts"
 import { pruneBehind } from "./Retention.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
-import { parametersInOffice } from "../../../chains/l1/RulesInOffice.ts"
+import { parametersOfDeed } from "../../../chains/l1/RulesInOffice.ts"
 import type { Fence } from "../../store/Fence.ts"
 import { SettlerOptions } from "../settler/Settler.ts"
 
@@ -111,19 +111,27 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       const rollup = yield* RollupView
       const fibers = yield* RoleFibers
       const report = yield* SubscriptionRef.make<AuditReport | undefined>(undefined)
-      const rules = { parameters, account: l1.account }
+      /** What the last audit found in this node's transactions. */
+      let lastFound: ReadonlyArray<Difference> = []
 
       /** Compares the credits of this node's transactions with the rules, and finishes the audit of transactions that L1 can no longer drop. */
       const auditDeeds = Effect.fnUntraced(function*(seen: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
         const { block, own: { deeds } } = seen
-        const upgraded = { ...rules, parameters: yield* parametersInOffice(l1, seen, parameters) }
+        let isL1Silent = false
         let checkedBlocks = 0
         const all: Array<Difference> = []
         for (const deed of deeds) {
           const credits = expected.get(deed.at.transaction)
           if (credits === undefined) continue
-          // The deed may be from before an upgrade, or from after it.
-          const differences = auditDeed(rules, deed, credits).length === 0 ? [] : auditDeed(upgraded, deed, credits)
+          const possible = isL1Silent ? Option.none() : yield* Effect.option(parametersOfDeed(l1, seen, parameters, deed))
+          if (Option.isNone(possible)) {
+            // Without the rules, no alarm begins and none ends.
+            isL1Silent = true
+            all.push(...lastFound.filter((each) => each._tag === "Reward" && each.transaction === deed.at.transaction))
+            continue
+          }
+          const audits = possible.value.map((each) => auditDeed({ parameters: each, account: l1.account }, deed, credits))
+          const differences = audits.reduce((fewest, each) => each.length <= fewest.length ? each : fewest)
           checkedBlocks += paidBlocks(deed, credits).size
           all.push(...differences)
           if (differences.length === 0 && deed.at.block <= block.number - replaceable) {
@@ -132,6 +140,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
             yield* logEvent("RewardFinal", "reward is final", { earned: exactEther(earned), transaction: deed.at.transaction })
           }
         }
+        lastFound = all
         return { checkedBlocks, differences: all }
       })
 
@@ -209,7 +218,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       // An audit waits for L1, which may make many blocks meanwhile. Skip to the newest.
       yield* fibers.fork(Stream.runForEach(Stream.buffer(rollup.changes, { capacity: 1, strategy: "sliding" }), audit))
 
-      if (hasFund(parameters)) yield* fibers.fork(watchFund(rulesOf(parameters)))
+      if (hasFund(parameters)) yield* fibers.fork(watchFund(parameters))
 
       yield* fibers.fork(watchProfit((profit) => {
         counted = { profit }

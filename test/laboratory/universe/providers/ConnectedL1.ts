@@ -136,7 +136,7 @@ export const connectedL1 = (model: Port, connection: Connection): Port => {
   return {
     ...mapRequests(model, (_, answer) => words.call(any, answer)),
     deployedRules: once(model.deployedRules!),
-    deployedParameters: (configured) => once(model.deployedParameters!(configured)),
+    deployedParameters: (...which) => once(model.deployedParameters!(...which)),
     ...reading(connection),
     ...sending(model, connection),
     stateAt: (block) => words.call(all, model.stateAt!(block), numberToHex(block.number)),
