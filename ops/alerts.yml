@@ -752,7 +752,7 @@ groups:
           severity: warning
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. The alarm is blocking if that successor has a verifier with the keys of one that is switched off, or if it would stop settlement because its own verifiers are off."
-          description: "If that is planned, give the provers any new keys. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due."
+          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorPending
         expr: "lignum_condition{code=\"SuccessorPending\",severity=\"blocking\"} == 1"
@@ -760,7 +760,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The rollup has decided to replace the contract that verifies proofs, and the new one is not installed yet. The alarm is blocking if that successor has a verifier with the keys of one that is switched off, or if it would stop settlement because its own verifiers are off."
-          description: "If that is planned, give the provers any new keys. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due."
+          description: "If that is planned, give the provers any new keys, and run `lignum decide --install ADDRESS` when it is due. If not, withdraw it: see docs/rollup/decisions.md. If it undoes a switch-off, follow \"Switch a verifier off\" there before it is due."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointsStalled
         expr: "lignum_condition{code=\"CheckpointsStalled\",severity=\"warning\"} == 1"

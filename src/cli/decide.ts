@@ -5,9 +5,12 @@ import { Effect, type FileSystem } from "effect"
 import { Argument, Command, Flag, type Prompt } from "effect/cli"
 import { openSigner } from "../chains/l1/account/Signer.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
+import { Address } from "../domain/Hash.ts"
 import * as Decide from "../rollup/decisions/Decide.ts"
+import { type GoOn, installNamed } from "../rollup/decisions/Install.ts"
 import { refuse } from "../rollup/decisions/Proposal.ts"
-import { withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
+import { type RollupFiles, withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
+import type { Sender } from "../rollup/decisions/Sending.ts"
 import { openRollup, rollupFlags } from "./deciding.ts"
 import { mayGoOn } from "./goOn.ts"
 import { typedFlag } from "./typedFlag.ts"
@@ -24,8 +27,9 @@ export const decide = Command.make(
   {
     approvals: Argument.String("approval").pipe(
       Argument.withDescription("Files from `lignum validator approve`, or the file that the governor executed"),
-      Argument.atLeast(1)
+      Argument.atLeast(0)
     ),
+    install: optional(typedFlag("install", Address), "Install this named successor, without the files of its decision"),
     ...rollupFlags,
     keyFile: optional(Flag.withAlias(Shared.l1KeyFile, "key-file"), "Key of the L1 account that pays the gas (default: that of --config)"),
     passwordFile: optional(Shared.l1PasswordFile, "File with the password of --l1-key-file"),
@@ -35,18 +39,24 @@ export const decide = Command.make(
     ),
     replacePending: Shared.replacePending("Replace a stuck transaction of --l1-key-file's account")
   },
-  Effect.fn(function*({ approvals, keyFile, maxFeePerGas, passwordFile, replacePending, ...flags }): Deciding {
+  Effect.fn(function*({ approvals, install, keyFile, maxFeePerGas, passwordFile, replacePending, ...flags }): Deciding {
+    if ((approvals.length === 0) === (install === undefined)) {
+      return yield* refuse("pass either the files of a decision, or --install with the address that `lignum watch` shows")
+    }
     const terminal = yield* Effect.context<Prompt.Environment>()
-    const goOn: Decide.GoOn = (question) => Effect.provideContext(mayGoOn(question), terminal)
+    const goOn: GoOn = (question) => Effect.provideContext(mayGoOn(question), terminal)
+    const carryOut = (rollup: RollupFiles & Sender): Effect.Effect<void, Error, FileSystem.FileSystem> => {
+      return install === undefined ? Decide.decide(rollup, approvals, goOn) : installNamed(rollup, install, goOn)
+    }
     const files = yield* openRollup(flags)
     if (keyFile !== undefined) {
       const { account } = yield* openSigner({ keyFile, passwordFile })
-      return yield* Decide.decide({ ...files, account, maxFeePerGas, shared: !replacePending }, approvals, goOn)
+      return yield* carryOut({ ...files, account, maxFeePerGas, shared: !replacePending })
     }
     if (files.config === undefined)
       return yield* refuse("name the key of any L1 account that can pay the gas with --l1-key-file")
     const team = yield* withTeamAccount({ ...files, config: files.config })
-    yield* Decide.decide({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas }, approvals, goOn)
+    yield* carryOut({ ...team, maxFeePerGas: maxFeePerGas ?? team.maxFeePerGas })
   }, withSentences)
 ).pipe(
   Command.withExamples([

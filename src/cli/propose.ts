@@ -9,13 +9,15 @@ import { shellCommand } from "../domain/ShellCommand.ts"
 import { writeJson } from "../platform/config/ConfigurationFile.ts"
 import { draftRevert } from "../rollup/decisions/EarlyRevert.ts"
 import { executorOf } from "../rollup/decisions/GovernorReview.ts"
-import { type AnyDecision, encodeProposal, refuse } from "../rollup/decisions/Proposal.ts"
+import { type AnyDecision, type AnyProposal, encodeProposal, refuse } from "../rollup/decisions/Proposal.ts"
 import { draftHandOver, draftRoleChange, draftSuccessor, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Progress.ts"
 import { safeFileOf } from "../rollup/decisions/SafeFile.ts"
-import { draftSwitchOff } from "../rollup/decisions/SwitchOff.ts"
+import { keepCopy } from "../rollup/decisions/ReplacedFiles.ts"
+import { draftSwitchOff, objectionsTo } from "../rollup/decisions/SwitchOff.ts"
+import { noteTimelock } from "../rollup/decisions/Timelocks.ts"
 import { openRollup, readProposal, rollupFlags } from "./deciding.ts"
 import { typedFlag } from "./typedFlag.ts"
 import { toStderr, withSentences } from "./log.ts"
@@ -50,23 +52,36 @@ const forOwners = (out: string): string =>
   `Once the Safe has executed it, run ${shellCommand("lignum", "decide", out)}. ` +
   "A governor that is not a Safe sends the one call in the file's `transactions` instead of importing it."
 
+const proposalAt = Effect.fnUntraced(function*(out: string): FileStep<AnyProposal | undefined> {
+  if (!(yield* (yield* FileSystem.FileSystem).exists(out))) return undefined
+  return yield* Effect.mapError(readProposal(out), () => refuse(`${out} exists, and is no proposal. Choose another --out`))
+})
+
+const keepEarlier = Effect.fnUntraced(function*(files: RollupFiles, registry: Registry, out: string): FileStep<void> {
+  const decision = (yield* proposalAt(out))?.decision
+  if (decision === undefined) return
+  yield* keepCopy(out, decision.kind)
+  // An earlier version of lignum may have proposed it.
+  if (decision.kind === "successor" && decision.contract === registry.named) yield* noteTimelock(files, registry.named, [out])
+})
+
 const write = Effect.fnUntraced(function*<Files extends RollupFiles>(
   { out, validFor }: { readonly out: string; readonly validFor: Duration.Duration },
   open: Effect.Effect<Files, Error, FileSystem.FileSystem>,
   draft: (files: Files, registry: Registry) => Effect.Effect<AnyDecision, Error, FileSystem.FileSystem | L1Client>
 ): FileStep<void> {
-  if (yield* (yield* FileSystem.FileSystem).exists(out)) {
-    yield* Effect.mapError(
-      readProposal(out),
-      () => refuse(`${out} exists, and is no proposal. Choose another --out`)
-    )
-  }
+  yield* proposalAt(out)
   const files = yield* open
   const proposing = Effect.gen(function*() {
     const decision = yield* draft(files, yield* readRegistry(files))
     const registry = yield* readRegistry(files)
     const proposal = proposalOf(registry, decision, Duration.toSeconds(validFor))
     for (const line of yield* reviewProposal(files, proposal)) toStderr(line)
+    yield* keepEarlier(files, registry, out)
+    if (decision.kind === "successor" && decision.contract !== zeroAddress) {
+      const { revivals } = yield* objectionsTo(files, registry, decision.contract)
+      yield* noteTimelock(files, decision.contract, [out], revivals.map(({ system }) => system))
+    }
     return { proposal, registry }
   })
   const { proposal, registry } = yield* withL1Client(proposing, files)

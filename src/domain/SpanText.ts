@@ -13,3 +13,5 @@ export const spanText = (milliseconds: number): string => {
   if (hours >= 72) return `${Math.floor(hours / 24)} days`
   return minutes % 60 === 0 || hours >= 24 ? `${hours} h` : `${hours} h ${minutes % 60} min`
 }
+
+export const timeOf = (seconds: number): string => `${new Date(1_000 * seconds).toISOString().slice(0, 19).replace("T", " ")} UTC`

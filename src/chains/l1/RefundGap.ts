@@ -86,7 +86,8 @@ const plannedWarning = (facts: RefundFacts, fork: L1Fork = facts.fork): Warning 
   return gap && {
     problem: `\`market.fork\` is ${fork}, but the active contracts refund only ${gap.refund.toLocaleString("en")} gas, ` +
       `and a full update will take ${gap.gas.toLocaleString("en")}`,
-    cure: "If an upgrade for this fork is already decided, wait for it, because a new decision restarts the timelock. " +
+    cure: "If an upgrade for this fork is already decided, install it when it is due, because a new decision " +
+      "restarts the timelock. " +
       "Otherwise propose one, and first raise `market.gas` if rollup.json states it: see docs/start/upgrading.md."
   }
 }

@@ -35,6 +35,7 @@ import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
 import { findRollupFile } from "../rollupFile.ts"
 import { withSentences } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
+import { timelockChecks } from "./NamedSuccessor.ts"
 import * as Shared from "../sharedFlags.ts"
 
 /** The part of `join.json` that `addresses.json` does not have. */
@@ -178,11 +179,12 @@ export const checkDeployment = Command.make(
       governor: Effect.orElseSucceed(Effect.tryPromise(() => describeGovernance(client, deployment)), () => "unknown"),
       verifiers: Effect.orElseSucceed(decidedIn(client, deployment, expected), () => undefined)
     }
-    const checks = requirements.map((each) => ({ ...checkOf(each), remark: remarks[each.name] }))
+    const checks: Array<Check> = requirements.map((each) => ({ ...checkOf(each), remark: remarks[each.name] }))
     // Only rollup.json says who should govern. A prover still learns who does.
     if (expected.governor === undefined) {
       checks.push({ subject: "the governor", needs: "the contracts", look: Effect.void, remark: remarks.governor })
     }
+    checks.push(...yield* timelockChecks(client, deployment))
     const funds = fundsOf(client, deployment)
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
     const market = isDevelopmentChain(deployment.chainId) ? [] : [marketCheck(client, deployment)]

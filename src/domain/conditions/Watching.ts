@@ -2,10 +2,11 @@
  * Conditions of a rollup as a whole, which anyone can find on L1. Times are in milliseconds, and amounts in wei.
  */
 import { Schema } from "effect"
+import { installCommand } from "../contracts/Installation.ts"
 import { explainRevivals, lacksVerifier, Revival, revivalCure } from "../contracts/Revival.ts"
 import { ether, shortAmount } from "../Ether.ts"
 import { Address } from "../Hash.ts"
-import { spanText } from "../SpanText.ts"
+import { spanText, timeOf } from "../SpanText.ts"
 import { L1Fork } from "../fees/ForkGas.ts"
 import { kind } from "./Kind.ts"
 
@@ -15,7 +16,8 @@ const Revivals = Schema.optionalKey(Schema.NonEmptyArray(Revival))
 
 const needsSuccessor = "The governor or the validators must install a successor with a working verifier: see docs/rollup/decisions.md."
 
-const givesKeys = "If that is planned, give the provers any new keys. If not, withdraw it: see docs/rollup/decisions.md."
+const ifPlanned = (install: string): string =>
+  `If that is planned, give the provers any new keys, and ${install}. If not, withdraw it: see docs/rollup/decisions.md.`
 
 const raisePrice = "raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. " +
   "Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md."
@@ -146,6 +148,7 @@ export const watchingConditions = {
     facts: {
       contract: Address,
       left: Schema.Finite,
+      expiresAt: Schema.optionalKey(Schema.Finite),
       skipsProofsTo: Schema.optionalKey(Schema.Int),
       revivals: Revivals,
       /** Whether all verifiers are off: the successor's, and those of the active contract. */
@@ -153,17 +156,20 @@ export const watchingConditions = {
       isSettlingOff: Schema.optionalKey(Schema.Boolean)
     },
     blocks: ({ isDisabled = false, isSettlingOff = false, revivals }) => revivals !== undefined || (isDisabled && !isSettlingOff),
-    message: ({ contract, isDisabled, left, revivals, skipsProofsTo }, { one }) =>
+    message: ({ contract, expiresAt, isDisabled, left, revivals, skipsProofsTo }, { one }) =>
       `a decision has named ${contract} as the next contract that verifies proofs: anyone can install it ${when(left)}` +
+      (expiresAt === undefined ? "" : `, and the decision expires at ${timeOf(expiresAt / 1_000)}`) +
       (skipsProofsTo === undefined ? "" : `. It skips the proofs up to ${one} ${skipsProofsTo}`) +
       (revivals === undefined ? "" : `. It ${explainRevivals(revivals)}`) +
       (isDisabled ? `. It ${lacksVerifier}` : ""),
-    cure: ({ isDisabled, revivals }) => {
+    cure: ({ contract, isDisabled, left, revivals }) => {
       if (isDisabled) return "Withdraw it with `lignum propose upgrade --withdraw` before it is due, or propose another upgrade."
-      if (revivals === undefined) return givesKeys
-      return `${revivalCure(revivals)} If the keys are sound, as in a restart of the ledger, the installation ends this alarm.`
+      const install = `run ${installCommand(contract)} ${left > 0 ? "when it is due" : "now"}`
+      if (revivals === undefined) return ifPlanned(install)
+      return `${revivalCure(revivals)} If the keys are sound, as in a restart of the ledger, ${install}.`
     },
-    usualCure: `${givesKeys} If it undoes a switch-off, follow "Switch a verifier off" there before it is due.`
+    usualCure: ifPlanned("run `lignum decide --install ADDRESS` when it is due") +
+      ` If it undoes a switch-off, follow "Switch a verifier off" there before it is due.`
   }),
   CheckpointsStalled: kind({
     severity: "warning",

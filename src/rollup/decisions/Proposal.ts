@@ -118,7 +118,7 @@ export const callOf = ({ decision, validUntil }: Proposal, { signature, signers 
   }
 }
 
-export const timeOf = (seconds: number): string => `${new Date(1_000 * seconds).toISOString().slice(0, 19).replace("T", " ")} UTC`
+export { timeOf } from "../../domain/SpanText.ts"
 
 /** Every key begins with 16 zero bytes. The last 16 bytes are too many to find another key that has them. */
 export const shortKey = (key: ValidatorKey): string => `…${key.slice(-32)}`

@@ -1,7 +1,7 @@
 /**
  * Drafts each kind of decision, and deploys the contracts that it names.
  */
-import { Effect } from "effect"
+import { Effect, FileSystem } from "effect"
 import { encodeDeployData, type Hex } from "viem"
 import { writeJoinFile } from "../../chains/JoinFile.ts"
 import { payerOf } from "../../chains/l1/account/Registration.ts"
@@ -30,6 +30,7 @@ import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
 import { type Created, type Decision, type DecisionOf, type DecisionRefused, refuse, type RoleChange } from "./Proposal.ts"
 import { beside, type L1Step, nextJoinOf, type RollupFiles, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
+import { keepCopy } from "./ReplacedFiles.ts"
 import { findHeader } from "./ResumePoint.ts"
 import { createOnce, type Reuse, type Sender } from "./Sending.ts"
 import type { Registry } from "./Progress.ts"
@@ -196,6 +197,7 @@ export const draftUpgrade = Effect.fnUntraced(
     const upgraded = yield* withVerifiersOf(rollup, deployment, contract)
     yield* warnOfOtherKeys(upgraded)
     const next = upgradedJoin(files, rollup, upgraded)
+    if (yield* (yield* FileSystem.FileSystem).exists(nextJoinOf(files))) yield* keepCopy(nextJoinOf(files), "successor")
     yield* writeJoinFile(nextJoinOf(files), next)
     yield* Effect.logInfo(`${nextJoinOf(files)} describes the successor. Provers will need only the keys in ${next.proving.keys.join(", ")}`)
     return { kind: "successor", contract, namings: registry.namings, created, ...header && { header } }

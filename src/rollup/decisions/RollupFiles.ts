@@ -2,7 +2,7 @@
  * The files of a rollup that decisions read and rewrite. `join.json` always describes what is active, because a node
  * may restart with it at any moment. While an upgrade waits, `join.next.json` describes the successor.
  */
-import { Effect, FileSystem, Struct } from "effect"
+import { Effect, Equal, FileSystem, Struct } from "effect"
 import { dirname, resolve } from "node:path"
 import { defaultConfirmations, JoinFile, readJoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { payerOf } from "../../chains/l1/account/Registration.ts"
@@ -112,6 +112,14 @@ const notRecorded = ({ message }: Error): DecisionRefused =>
     `the successor is active, but join.json is still the old one. Run this again once rollup.json fits the successor: ${message}`
   )
 
+/** The file stays if it describes a further upgrade, which the team has proposed meanwhile. */
+const removeNextJoin = Effect.fnUntraced(function*(files: RollupFiles, installed: JoinFile): FileStep<void> {
+  const next = yield* Effect.orElseSucceed(readJoinFile(nextJoinOf(files)), () => installed)
+  const contractsIn = ({ proofSystems, rollup }: JoinFile): unknown => [proofSystems, rollup.parameters]
+  if (!Equal.equals(contractsIn(next), contractsIn(installed))) return
+  yield* (yield* FileSystem.FileSystem).remove(nextJoinOf(files), { force: true })
+})
+
 /** Writes the files of the active successor. */
 export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sender): L1Step<void> {
   const stated = yield* readDeployable(files.config, undefined, payerOf(files))
@@ -123,7 +131,7 @@ export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sen
   const join = upgradedJoin(files, rollup, deployment)
   yield* writeDeployment(addresses, deployment)
   yield* writeJoinFile(files.join, join)
-  yield* (yield* FileSystem.FileSystem).remove(nextJoinOf(files), { force: true })
+  yield* removeNextJoin(files, join)
   yield* Effect.logInfo(
     `provers that have the keys in ${join.proving.keys.join(", ")} change over by themselves. ` +
       `Tell the others to restart now with these keys, and give all provers ${files.join}`

@@ -131,6 +131,8 @@ export interface Summary {
   readonly successor: {
     readonly contract: Address
     readonly dueAt: number
+    /** The last time at which it can be installed. */
+    readonly expiresAt?: number
     /** The block at which it resumes without proofs (ST-11). */
     readonly skipsProofsTo?: number
     /** Its verifiers that have the keys of one that is switched off. */

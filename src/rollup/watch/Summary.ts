@@ -162,7 +162,7 @@ const pendingSuccessor = ({ l1, objections = noObjections, standing: { successor
   if (successor === null || l1.time > successor.expiresAt) return null
   const { isDisabled, revivals } = objections
   return {
-    ...Struct.omit(successor, ["expiresAt"]),
+    ...successor,
     ...Array.isReadonlyArrayNonEmpty(revivals) && { revivals },
     ...isDisabled && { isDisabled }
   }

@@ -1,0 +1,126 @@
+/**
+ * Installs a named successor once its timelock has ended, and rewrites the team's files (ST-10).
+ */
+import { Effect } from "effect"
+import { woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import type { Objections } from "../../chains/l1/contracts/Objections.ts"
+import { isWindDown } from "../../chains/l1/contracts/Successors.ts"
+import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
+import { explainRevivals, lacksVerifier, revivalCure, switchOnFlags } from "../../domain/contracts/Revival.ts"
+import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import { explainNaming, installCommand } from "../../domain/contracts/Installation.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
+import { readRegistry, type Registry } from "./Progress.ts"
+import { refuse, timeOf } from "./Proposal.ts"
+import { type L1Step, recordUpgrade, type RollupFiles } from "./RollupFiles.ts"
+import { installSuccessor, type Sender } from "./Sending.ts"
+import { endTimelock, type Timelock } from "./Timelocks.ts"
+import { objectionsTo } from "./SwitchOff.ts"
+import { unsettledBlocks } from "./UnsettledBlocks.ts"
+import { payOut } from "./WindDown.ts"
+
+/** Asks the operator a question after a warning. */
+export type GoOn = (question: string) => Effect.Effect<boolean>
+
+/** Warns of all that speaks against installing the named successor. */
+export const warnOfSuccessor = Effect.fnUntraced(function*(rollup: RollupFiles, registry: Registry): L1Step<Objections> {
+  const objections = yield* objectionsTo(rollup, registry, registry.named)
+  const { isDisabled, revivals } = objections
+  const subject = `the named successor ${registry.named}, which is due at ${timeOf(registry.dueAt)},`
+  if (revivals.length > 0) yield* Effect.logWarning(`${subject} ${explainRevivals(revivals)}. ${revivalCure(revivals)}`)
+  if (isDisabled) yield* Effect.logWarning(`${subject} ${lacksVerifier}. Withdraw it with \`lignum propose upgrade --withdraw\``)
+  return objections
+})
+
+const announce = Effect.fnUntraced(
+  function*({ delay, dueAt, named }: Registry, ends: boolean, { isDisabled, revivals }: Objections): L1Step<void> {
+    if (isDisabled) return
+    const [from, until] = [timeOf(dueAt), timeOf(dueAt + delay)]
+    yield* Effect.logInfo(
+      `the successor ${named} is named. To install it, run this command again between ${from} and ${until}`
+    )
+    yield* Effect.logInfo(`${installCommand(named)} does the same, and needs no file of this decision`)
+    if (ends) return yield* Effect.logInfo(`tell the provers and the users that no block may settle after ${from}`)
+    const consent = revivals.length === 0 ? "" : `. If its keys are sound, add ${switchOnFlags(revivals, named)}`
+    yield* Effect.logInfo(`to have it installed unattended, restart \`lignum post\` with --install ${named}${consent}`)
+    yield* Effect.logInfo(
+      `if the keys change, tell the provers to fetch the new keys before ${from}. ` +
+        "A node that has the new key folder beside the present one in `proving.keys` changes over by itself"
+    )
+  }
+)
+
+const expectSettled = Effect.fnUntraced(function*({ deployment }: RollupFiles, inOffice: Address, goOn: GoOn): L1Step<void> {
+  const warning = yield* Effect.provide(unsettledBlocks(deployment, inOffice), layerHttp)
+  if (warning === undefined) return
+  yield* Effect.logWarning(warning)
+  if (yield* goOn("Wind the rollup down in spite of that?")) return
+  return yield* refuse("the wind-down is not installed, because you declined. Any other account can still install it")
+})
+
+export const completeSuccession = Effect.fnUntraced(
+  function*(rollup: RollupFiles & Sender, contract: Address, goOn: GoOn): L1Step<void> {
+    const registry = yield* readRegistry(rollup)
+    const { delay, dueAt, inOffice, named, now } = registry
+    if (contract === zeroAddress) return yield* Effect.logInfo(`no successor is named, and ${inOffice} is active`)
+    const ends = yield* readL1("reading the successor", (client) => isWindDown(client, contract))
+    if (inOffice !== contract) {
+      if (named !== contract) return yield* refuse(`L1 no longer names ${contract}. Run this again to see why`)
+      if (now >= dueAt + delay)
+        return yield* refuse(`the time to install ${contract} ended at ${timeOf(dueAt + delay)}. Propose it again`)
+      const objections = yield* warnOfSuccessor(rollup, registry)
+      if (now < dueAt) return yield* announce(registry, ends, objections)
+      if (ends) yield* expectSettled(rollup, inOffice, goOn)
+      const isDoubtful = objections.isDisabled || objections.revivals.length > 0
+      if (isDoubtful && !(yield* goOn("Install the successor in spite of that?"))) {
+        return yield* refuse("the successor is not installed, because you declined. Any other account can still install it")
+      }
+    }
+    yield* installSuccessor(rollup, contract)
+    yield* Effect.logInfo(`the successor ${contract} is active`)
+    if (ends) return yield* Effect.andThen(Effect.logInfo(woundDown), payOut(rollup, contract))
+    if (rollup.config !== undefined) {
+      yield* recordUpgrade({ ...rollup, config: rollup.config })
+      return yield* endTimelock(rollup, contract)
+    }
+    yield* Effect.logInfo(
+      "provers need the new join.json now. The team writes it with this command and --config, or with `lignum deploy`"
+    )
+  }
+)
+
+/** Tells a run about another decision that it has not installed the named successor. */
+export const remind = (registry: Registry): Effect.Effect<void> => {
+  if (registry.named === zeroAddress) return Effect.void
+  const { cure, problem } = explainNaming(registry)
+  return (registry.now < registry.dueAt ? Effect.logInfo : Effect.logWarning)(`${problem}. ${cure}`)
+}
+
+/** Goes on with a successor whose files another decision has replaced. It never undoes a later switch-off. */
+export const resumeSuccession = Effect.fnUntraced(
+  function*(rollup: RollupFiles & Sender, registry: Registry, { revives, successor }: Timelock, goOn: GoOn): L1Step<void> {
+    const { delay, dueAt, named, now } = registry
+    if (successor === named) {
+      if (now < dueAt || now >= dueAt + delay) return yield* remind(registry)
+      const { isDisabled, revivals } = yield* objectionsTo(rollup, registry, named)
+      if (isDisabled || revivals.some(({ system }) => !revives.includes(system))) return yield* remind(registry)
+      yield* Effect.logInfo(`that decision has replaced the files of the successor ${named}, which is due now`)
+      if (!(yield* goOn("Install the successor?"))) return yield* remind(registry)
+    }
+    yield* completeSuccession(rollup, successor, goOn)
+  }
+)
+
+/** Needs no file of the decision, because L1 has all that counts. */
+export const installNamed = Effect.fn("install")(
+  function*(rollup: RollupFiles & Sender, successor: Address, goOn: GoOn): L1Step<void> {
+    const { inOffice, named } = yield* readRegistry(rollup)
+    const isNone = successor === zeroAddress || successor === rollup.deployment.stateUpdate
+    if (isNone || (successor !== named && successor !== inOffice)) {
+      const instead = named === zeroAddress ? "no successor" : `the successor ${named}`
+      return yield* refuse(`${successor} cannot be installed, because L1 names ${instead}. Check the address`)
+    }
+    yield* completeSuccession(rollup, successor, goOn)
+  },
+  (installing, rollup) => withL1Client(installing, rollup)
+)

@@ -1,0 +1,20 @@
+/**
+ * Keeps a copy of each file of a decision that a later proposal replaces.
+ *
+ * Refusing to replace it would break scripts, and delay an urgent switch-off. And L1 cannot tell whether a file is still
+ * needed: it may wait for signatures, or belong to another rollup. So every file is kept.
+ */
+import { Effect, FileSystem } from "effect"
+import { dirname, join, parse } from "node:path"
+import { keccak256 } from "viem"
+import type { FileStep } from "./RollupFiles.ts"
+
+/** The copy has a name such as `replaced/proposal.hand-over.1f0c22ab.json`. */
+export const keepCopy = Effect.fnUntraced(function*(path: string, label: string): FileStep<void> {
+  const fs = yield* FileSystem.FileSystem
+  const bytes = yield* fs.readFile(path)
+  const copy = join(dirname(path), "replaced", `${parse(path).name}.${label}.${keccak256(bytes).slice(2, 10)}.json`)
+  yield* fs.makeDirectory(dirname(copy), { recursive: true })
+  yield* fs.writeFile(copy, bytes)
+  yield* Effect.logInfo(`the earlier ${path} is kept as ${copy}`)
+})
