@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-pragma solidity 0.8.37;
+pragma solidity ^0.8.37;
 
 /// @title Base of a verifier that must never guard real money
 /// @notice A stand-in verifier accepts proofs that anyone can make. With this base, it deploys only on the chains of

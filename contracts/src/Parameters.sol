@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-pragma solidity 0.8.37;
+pragma solidity ^0.8.37;
 
 /// @notice How an update in a turn is treated (ST-6).
 /// @dev `Preferred` is the protocol's rule. The others exist for comparison. Under `Exclusive`, a valid proof can be

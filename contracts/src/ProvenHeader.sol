@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-pragma solidity 0.8.37;
+pragma solidity ^0.8.37;
 
 import {Poseidon2} from "./Poseidon2.sol";
 import {ICheckpointRegistry} from "./interfaces/ICheckpointRegistry.sol";

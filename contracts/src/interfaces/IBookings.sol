@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-pragma solidity 0.8.37;
+pragma solidity ^0.8.37;
 
 /// @notice The line of provers that have booked a run (ST-12). Provers book with `IStateUpdate.book`.
 interface IBookings {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-pragma solidity 0.8.37;
+pragma solidity ^0.8.37;
 
 import {Checkpoint, CheckpointRecord} from "../Types.sol";
 import {IProverRegistry} from "./IProverRegistry.sol";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-pragma solidity 0.8.37;
+pragma solidity ^0.8.37;
 
 /// @notice The provers that take part in turns (ST-6), each behind a bond.
 interface IProverRegistry {

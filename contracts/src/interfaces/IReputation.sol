@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-pragma solidity 0.8.37;
+pragma solidity ^0.8.37;
 
 /// @notice Reputation of provers: the prover gas that L1 credited to them, decaying over time (FM-3).
 interface IReputation {

@@ -29,6 +29,7 @@ export const alsoTested: ReadonlyArray<readonly [tests: RegExp, ...paths: Array<
   [/^test\/(proofs\/(circom|circuits|groth16|honk|keys)\/|e2e\/(merges|guides\/Ceremony))/, "circuits/"],
   [/^test\/(chains\/l1\/contracts|rollup\/(decisions|deploy|refund)|prover\/settlement)\//, "contracts/src/"],
   [/^test\/e2e\/(differential|mutants)\//, "contracts/", "src/domain/contracts/"],
+  [/^test\/e2e\/symbolic\//, "contracts/src/", "contracts/symbolic/"],
   [/\/(Fork|ReceiptGas|Receipts|Refunds|Repricing|WholeLife)\./, "contracts/src/", "src/domain/fees/", "src/rollup/refund/"],
   [/^test\/(chains\/l1\/account|rollup\/posting)\//, "src/domain/outbox/"],
   [/^test\/cli\/(loading|main)\./, "src/main.ts", "src/platform/process/", "package"],
