@@ -1,10 +1,12 @@
 /**
- * Tries a deployment without sending it. So a constructor's refusal, or too little ether, is known
- * before anything is spent.
+ * Tries a deployment without sending it. So a constructor's refusal, too little ether, or a provider's fee cap
+ * is known before anything is spent.
  */
 import { Clock, Effect, Result } from "effect"
+import { max, sumAll } from "effect/BigInt"
 import { type Hex, type PublicClient, size } from "viem"
 import { explainNoBid, limitsOf } from "../../chains/l1/account/Bidding.ts"
+import { exceededFeeCap, explainFeeCap } from "../../chains/l1/account/FeeCap.ts"
 import { spendingsBeside } from "../../chains/l1/account/GasBudget.ts"
 import { revertOf } from "../../chains/l1/Calls.ts"
 import { attempt, DeploymentFailed, reasonOf } from "../../chains/l1/contracts/DeploymentFailed.ts"
@@ -13,6 +15,7 @@ import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { bidFor, marketWithin } from "../../domain/outbox/Bid.ts"
+import { gasLimit } from "../../domain/outbox/TransactionSize.ts"
 import type { Creation, Creator } from "../creation/ContractCreation.ts"
 
 /** What creations cost. */
@@ -56,21 +59,21 @@ const tryCreation = Effect.fnUntraced(function*(client: PublicClient, { data, na
   return { gas, code: called?.data }
 })
 
-/** The gas of all creations. Those that L1 cannot estimate count by their size. */
+/** The gas of each creation. Those that L1 cannot estimate count by their size. */
 const estimateAll = Effect.fnUntraced(function*(client: PublicClient, creations: ReadonlyArray<Creation>) {
   let earlier: Earlier | undefined = []
-  const known = { gas: 0n, bytes: 0n }
+  const known = { gas: [] as Array<bigint>, bytes: 0n }
   const unknown: Array<Creation> = []
   for (const creation of creations) {
     const { code, gas }: Effect.Success<ReturnType<typeof tryCreation>> = yield* tryCreation(client, creation, earlier)
     earlier = code === undefined ? undefined : earlier && [...earlier, { address: creation.address, code }]
     if (gas === undefined) unknown.push(creation)
-    else Object.assign(known, { gas: known.gas + gas, bytes: known.bytes + BigInt(size(creation.data)) })
+    else Object.assign(known, { gas: [...known.gas, gas], bytes: known.bytes + BigInt(size(creation.data)) })
   }
   if (unknown.length === 0) return known.gas
   const names = unknown.map(({ name }) => name).join(", ")
   yield* Effect.logWarning(`L1's provider cannot estimate ${names} before the other contracts exist, so the cost is approximate`)
-  return known.gas + unknown.reduce((sum, { data }) => sum + BigInt(size(data)), 0n) * known.gas / known.bytes
+  return [...known.gas, ...unknown.map(({ data }) => BigInt(size(data)) * sumAll(known.gas) / known.bytes)]
 })
 
 /**
@@ -87,7 +90,8 @@ export const rehearse = Effect.fn("rehearse")(function*(
   const { address } = by.account
   const next = yield* attempt("asking L1 for the account's nonce", () => client.getTransactionCount({ address }))
   const missing = creations.filter(({ nonce }) => nonce >= next)
-  const gas = yield* estimateAll(client, missing)
+  const estimates = yield* estimateAll(client, missing)
+  const gas = sumAll(estimates)
 
   const step = "comparing the cost with the account's balance"
   const [market, balance] = yield* attempt(step, () => Promise.all([marketOf(client), client.getBalance({ address })]))
@@ -108,6 +112,12 @@ export const rehearse = Effect.fn("rehearse")(function*(
       `At the present price, it pays ${roughEther(wei + payments)}. Send it ether, and run the command again`
     )
     return yield* new DeploymentFailed({ step, reason })
+  }
+  const largest = gasLimit(estimates.reduce((most, each) => max(most, each), 0n), market.blockGasLimit)
+  const cap = yield* exceededFeeCap(by, largest, baseFee + priorityFee)
+  if (cap !== undefined) {
+    const reason = explainFeeCap(cap, largest, baseFee + priorityFee)
+    return yield* new DeploymentFailed({ step: "checking the fee of the largest contract", reason })
   }
   const doubled = 2n * bid.success.fees.maxFeePerGas
   const maxFeePerGas = by.maxFeePerGas === undefined && doubled < limits.maxFeePerGas ? doubled : limits.maxFeePerGas

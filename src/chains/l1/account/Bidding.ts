@@ -2,16 +2,17 @@
  * The offers of one transaction, for the `TxManager`. `domain/outbox/NextBid.ts` decides their terms.
  */
 import { Clock, Effect, Result } from "effect"
-import { max } from "effect/BigInt"
+import { max, min } from "effect/BigInt"
 import { ether, gwei } from "../../../domain/Ether.ts"
 import { type Bid, marketWithin, type NoBid, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type Fees, type GasMarket, usualMaxFeePerGas, usualMaxPriorityFeePerGas } from "../../../domain/outbox/GasPolicy.ts"
 import { type LastOffer, type NextBid, nextBid, type Outbid, type Purpose } from "../../../domain/outbox/NextBid.ts"
-import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
+import { emptyGas, gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 import type { SignedTransaction } from "../L1.ts"
 import { aboutMempool } from "../providers/ErrorWords.ts"
 import type { L1Account, Transaction } from "./L1Account.ts"
 import { L1StepFailed, named } from "./AccountSteps.ts"
+import { explainFeeCap, feeCapIn } from "./FeeCap.ts"
 import { countPaid, countSigned, type GasBudget, type Slot, spendingsBeside } from "./GasBudget.ts"
 
 /** An account's limits. Fees are in wei per gas. A faulty provider may name any price. */
@@ -92,6 +93,8 @@ export class Bidding {
   /** Why the transaction was late when it was last overdue. */
   #delay: string | undefined
   #turnedAway: string | undefined
+  /** The provider's fee cap in wei, once it has refused an offer, and that offer's gas limit. */
+  #capped: { readonly cap: bigint; readonly gas: bigint } | undefined
 
   constructor(account: L1Account["Service"], limits: FeeLimits, candidate: TxCandidate, nonce: number) {
     this.step = candidate.step
@@ -139,9 +142,8 @@ export class Bidding {
     }
     const takesOver = isOverdue && !defers && !this.isTaken
     do {
-      const bid = yield* this.#nextBid()
-      if (bid === undefined) break
-      const offer = yield* this.#send(bid)
+      const offer = yield* this.#sendNext()
+      if (offer === undefined) break
       if (typeof offer === "string") {
         if (!wasTurnedAway) yield* Effect.logInfo(`${this.step} waits for room in L1's mempool: ${offer}`)
         this.#turnedAway = offer
@@ -195,13 +197,18 @@ export class Bidding {
     const gas = balance < value ? emptyGas : yield* estimate ?? named(step, this.#account.estimateGas(transaction))
     const spendings = yield* spendingsBeside(this.#limits.budget, this.#slot)
     const funds = { now: yield* Clock.currentTimeMillis, market, balance, spendings }
-    const limits = limitsOf(this.#limits)
+    const limits = this.#limitsFor(gasLimit(gas, market.blockGasLimit))
     if (keptGas === undefined) return nextBid(limits, funds, { gas, value }, purpose, last)
     const { baseFee, priorityFee } = marketWithin(limits, market)
     const spare = max(balance - keptGas * (baseFee + priorityFee), 0n)
     const dailyBudget = limits.dailyBudget && limits.dailyBudget / 2n
     return nextBid({ ...limits, dailyBudget }, { ...funds, balance: spare }, { gas, value }, purpose, last)
   })
+
+  #limitsFor(gas: bigint): SenderLimits {
+    const limits = limitsOf(this.#limits)
+    return this.#capped === undefined ? limits : { ...limits, maxFeePerGas: min(limits.maxFeePerGas, this.#capped.cap / gas) }
+  }
 
   /** If L1 has taken an offer that covers its price, then the price is not why it waits. */
   #explainDelay(market: GasMarket, last: Offer | undefined, hold: NoBid | Outbid | undefined): string | undefined {
@@ -215,11 +222,16 @@ export class Bidding {
       if (hold?._tag === "AccountEmpty") return `${this.#account.address} keeps its ether for more urgent transactions. Send ether to it`
       if (hold?._tag === "BudgetSpent") return "half of dailyBudget is kept for more urgent transactions. Wait, or raise it"
     }
+    if (this.#capped !== undefined && hold?._tag === "GasTooDear" && hold.bound._tag !== "Tip") {
+      return explainFeeCap(this.#capped.cap, this.#capped.gas, hold.price)
+    }
     return hold?._tag === "Outbid" ? explainOutbid(hold) : hold && explainNoBid(hold, this.#account.address)
   }
 
-  /** Returns the mempool's words if it has no room for the transaction at present. */
-  readonly #send = Effect.fnUntraced(function*(this: Bidding, bid: Bid): Step<Offer | string> {
+  /** Returns the mempool's words if it has no room for the transaction at present, and undefined without a bid. */
+  readonly #sendNext = Effect.fnUntraced(function*(this: Bidding): Step<Offer | string | undefined> {
+    const bid = yield* this.#nextBid()
+    if (bid === undefined) return undefined
     const { onSigned, step, transaction } = this.#candidate
     const signed = yield* named(step, this.#account.sign({ ...transaction, nonce: this.nonce }, bid))
     onSigned?.(bid.fees)
@@ -227,6 +239,11 @@ export class Bidding {
     const sent = yield* Effect.result(this.#account.send(signed))
     if (Result.isSuccess(sent)) return { signed, fees: bid.fees, isTaken: true }
     const { _tag, reason } = sent.failure
+    const cap = feeCapIn(reason, worstCostOf(bid))
+    if (cap !== undefined && cap !== this.#capped?.cap) {
+      this.#capped = { cap, gas: bid.gas }
+      return yield* this.#sendNext()
+    }
     // A provider's pending count may leave out a transaction that its mempool has.
     const isOutbid = /replacement.*underpriced/i.test(reason)
     if (!isOutbid && _tag === "TransactionRefused" && aboutMempool.test(reason)) return reason

@@ -1,6 +1,6 @@
 import { assert } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, Logger, Ref } from "effect"
-import { toFunctionSelector } from "viem"
+import { formatEther, toFunctionSelector } from "viem"
 import { L1Account } from "../../../../src/chains/l1/account/L1Account.ts"
 import { TxManager } from "../../../../src/chains/l1/account/TxManager.ts"
 import { TransactionRefused } from "../../../../src/chains/l1/L1.ts"
@@ -178,3 +178,37 @@ test("a cancellation replaces each pending transaction, also one for which the m
   yield* Effect.andThen(Ref.set(chain.gasPrice, usual), Fiber.join(cancelling))
   assert.deepStrictEqual([yield* account.nonceAt("latest"), yield* paid], [2, 0n])
 })
+
+/** An account whose provider refuses fees above a share of the first offer's. Also returns the fees of all offers. */
+const openCapped = Effect.fnUntraced(function*(percent, refusal) {
+  const model = yield* open()
+  const { send, sign } = model.account
+  const fees = []
+  const cap = () => fees[0] * percent / 100n
+  model.account.sign = (transaction, bid) => {
+    fees.push(bid.gas * bid.fees.maxFeePerGas)
+    return sign(transaction, bid)
+  }
+  model.account.send = (signed) => fees.at(-1) > cap() ? new TransactionRefused({ reason: refusal(cap()) }) : send(signed)
+  return { ...model, fees }
+})
+
+const feeCapRefusals = [
+  ["in ether", (cap) => `tx fee (9.99 ether) exceeds the configured cap (${formatEther(cap)} ether)`, 2],
+  ["in wei", (cap) => `tx fee (999 wei) exceeds the configured cap (${cap} wei)`, 2],
+  ["without a figure", () => "Transaction fee cap exceeded", 3]
+]
+
+for (const [wording, refusal, offers] of feeCapRefusals) {
+  test(`an offer is lowered to a provider's fee cap ${wording}`, function*() {
+    const { fees, paid, pay } = yield* openCapped(85n, refusal)
+    yield* pay()
+    assert.deepStrictEqual([yield* paid, fees.length], [7n, offers])
+  })
+
+  test(`a fee cap ${wording} is named if L1's price exceeds it`, function*() {
+    const { paid, pay } = yield* openCapped(10n, refusal)
+    assert.match((yield* Effect.flip(pay())).message, /provider's fee cap of .*--rpc.txfeecap/)
+    assert.strictEqual(yield* paid, 0n)
+  })
+}
