@@ -5,10 +5,15 @@ import { Effect, type FileSystem, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import type { PublicClient } from "viem"
 import { concat } from "viem/utils"
+import type { Header } from "../../domain/Block.ts"
 import { hasFund } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { defaultParameters, ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { creationOf } from "../../rollup/deploy/CreationCheck.ts"
+import { genesisBatch } from "../../domain/source/Batch.ts"
+import { rootOf } from "../../rollup/creation/Deploy.ts"
+import { readVerifierCode } from "../../rollup/creation/VerifierCode.ts"
+import { recordedBeside } from "../../rollup/decisions/Journal.ts"
+import { readOne, registryGetters } from "../../chains/l1/contracts/Getters.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { decidedIn, deploymentRules, type Expected, fundsOf, lacksOf, type Requirement, requirementsOf } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { describeGovernance } from "../../chains/l1/contracts/Governance.ts"
@@ -36,14 +41,17 @@ import { findRollupFile } from "../rollupFile.ts"
 import { withSentences } from "../log.ts"
 import { type Check, Finding, report, Unchecked } from "./Findings.ts"
 import { timelockChecks } from "./NamedSuccessor.ts"
+import { trustChecks } from "./TrustChecks.ts"
 import * as Shared from "../sharedFlags.ts"
 
 /** The part of `join.json` that `addresses.json` does not have. */
 const Joined = Schema.Struct({
   ...WithBootstrap.fields,
+  source: JoinFile.fields.source,
   validators: JoinFile.fields.validators,
   rollup: Schema.optionalKey(Schema.Struct({
     parameters: ProtocolParameters,
+    price: Schema.optionalKey(RollupConfig.fields.price),
     checkpointInterval: Schema.optionalKey(RollupConfig.fields.checkpointInterval)
   }))
 })
@@ -59,7 +67,7 @@ const readOffice = async (client: PublicClient, deployment: Deployment) => {
 /** Reads what the contracts should be: by the rollup's configuration, or else by `join.json`. */
 const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Option<string>, l1: ProviderUrls) {
   const deployed = yield* readDeployment(file)
-  const { validators, rollup: joined } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
+  const { source, validators, rollup: joined } = yield* decodeDocument(Joined, yield* readDocument(file), "ignore")
   const edition = editionOf(deployed.defaults, joined?.parameters)
   const rollup = Option.isSome(config) ? yield* readRollup(config.value, edition) : undefined
   const configured = rollup && configuredDeployment(rollup, deployed)
@@ -74,7 +82,10 @@ const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Op
   const expected: Expected = { ...described, parameters: terms?.parameters, office }
   const stated = rollup?.systems.map((system) => ({ system, verifierGas: rollup.file.market?.verifierGas })) ?? []
   const plannedFork = rollup?.file.market?.fork
-  return { l1Client, client, deployment, expected, fundRules, stated, plannedFork, checkpointInterval: terms?.checkpointInterval }
+  const built = rollup?.contracts.verifiers ?? []
+  const start = source && joined?.price && genesisBatch(source.start, joined.price.floor).header
+  const checkpointInterval = terms?.checkpointInterval
+  return { l1Client, client, deployment, expected, fundRules, stated, plannedFork, built, start, checkpointInterval }
 })
 
 const refundCheck = (rollup: GapOptions & { readonly expected: Expected }, url: string): Check => {
@@ -102,6 +113,24 @@ const asRemark = Effect.fnUntraced(function*(funds: Requirement): Effect.fn.Retu
     remark: Effect.map(Effect.orElseSucceed(problem, () => undefined), remark)
   }
 })
+
+/** The first block has no proof, and people look it up in `source.start`, while L1 is compared with `genesis`. */
+const withStart = (genesis: Requirement, deployment: Deployment, start: Header | undefined): Requirement => {
+  if (start === undefined || rootOf(start).id === deployment.genesis) return genesis
+  const other = "the registry began with another block than `source.start` and `rollup.price.floor` in the file describe"
+  return { ...genesis, problem: Effect.map(genesis.problem, (problem) => problem ?? other) }
+}
+
+/** A file may still list the first validators. But a deployer can replace well-known ones before it publishes that file. */
+const replacedValidators = (client: PublicClient, deployment: Deployment, { validators }: Expected): Check["caution"] =>
+  Effect.mapBoth(Effect.tryPromise(() => readOne(client, "latest", registryGetters(deployment).validatorKeys)), {
+    onFailure: () => new Unchecked({ reason: "L1 did not tell the active validators" }),
+    onSuccess: (active) =>
+      active === validators ? undefined : {
+        problem: "the file lists the first validators, and a hand-over has replaced them",
+        cure: "Check a file that lists the active validators."
+      }
+  })
 
 /** A rollup without a fund works while gas is cheap, so the check only warns. */
 const marketCheck = (client: PublicClient, { vault }: Deployment): Check => ({
@@ -163,23 +192,31 @@ export const checkDeployment = Command.make(
     ),
     l1: l1Flag,
     config: Shared.config.pipe(Flag.withDescription("rollup.json, to compare its values and keys, too"), Flag.optional),
+    keys: Shared.keys.pipe(Flag.withDescription("Compare the verifiers with this key folder; repeatable"), Flag.atLeast(0)),
     asProver: Flag.Boolean("as-prover").pipe(
       Flag.withDescription("Report low funds as a remark: they do not risk a bond"),
       Flag.withDefault(false)
     ),
     json: Shared.json("Print one JSON object")
   },
-  Effect.fn(function*({ asProver, json, ...given }) {
+  Effect.fn(function*({ asProver, json, keys, ...given }) {
     const { config, file, l1 } = yield* withDefaults(given)
     const rollup = yield* withSentences(readExpected(file, config, l1))
     const { client, deployment, expected, fundRules } = rollup
-    const requirements = [...requirementsOf(client, deployment, expected), creationOf(client, deployment, expected)]
+    const built = [...rollup.built, ...yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))]
+    const requirements = requirementsOf(client, deployment, expected).map((each) => {
+      return each.name === "genesis" ? withStart(each, deployment, rollup.start) : each
+    })
     const remarks: Partial<Record<Requirement["name"], Check["remark"]>> = {
       code: Effect.orElseSucceed(lacksOf(client, deployment), () => undefined),
       governor: Effect.orElseSucceed(Effect.tryPromise(() => describeGovernance(client, deployment)), () => "unknown"),
       verifiers: Effect.orElseSucceed(decidedIn(client, deployment, expected), () => undefined)
     }
-    const checks: Array<Check> = requirements.map((each) => ({ ...checkOf(each), remark: remarks[each.name] }))
+    const checks = requirements.map((each): Check => {
+      const caution = each.name === "validators" ? replacedValidators(client, deployment, expected) : undefined
+      return { ...checkOf(each), remark: remarks[each.name], caution }
+    })
+    checks.push(...yield* trustChecks({ client, deployment, built, recorded: yield* recordedBeside(file) }, expected.office))
     // Only rollup.json says who should govern. A prover still learns who does.
     if (expected.governor === undefined) {
       checks.push({ subject: "the governor", needs: "the contracts", look: Effect.void, remark: remarks.governor })

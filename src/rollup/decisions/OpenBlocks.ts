@@ -3,16 +3,14 @@
  */
 import { Effect } from "effect"
 import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
-import type { ContractBuild, ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
-import { isCreatedBy } from "../../chains/l1/contracts/DeploymentCheck.ts"
-import { earlierRevisionOf } from "../../chains/l1/contracts/EarlierRevisions.ts"
-import { predecessorsOf, readOne, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
-import { isWindDown, resumeOf } from "../../chains/l1/contracts/Successors.ts"
+import type { ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
+import { readOne, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import type { BlockRef } from "../../domain/Block.ts"
-import type { Review } from "./SuccessorReview.ts"
-import { windDownCode } from "./WindDown.ts"
+import { doubtsOf } from "../trust/Doubts.ts"
+import { readLineage } from "../trust/Lineage.ts"
+import type { Lines, Review } from "./SuccessorReview.ts"
 
 const step = "finding the blocks that bridges can open"
 
@@ -21,26 +19,24 @@ export const disownsBlocks: string = "WARNING: it DISOWNS ALL EARLIER BLOCKS. Br
 
 /** An ordinary successor asks its predecessor, which may ask its own. So each contract in that line stays trusted. */
 export const describeInheritance = Effect.fnUntraced(function*(
-  { client, deployment, registry: { inOffice } }: Review,
-  { contracts }: ContractBuild
-): Effect.fn.Return<string, L1StepFailed | ContractsDoNotCompile> {
-  const line = [inOffice, ...yield* onL1Step(step, () => predecessorsOf(client, deployment, inOffice))]
-  let isNewest = true
-  for (const address of line) {
-    const code = (yield* onL1Step(step, () => client.getCode({ address }))) ?? "0x"
-    if ((yield* onL1Step(step, () => isWindDown(client, address))) && isCreatedBy(yield* windDownCode, code)) continue
-    const revision = earlierRevisionOf("StateUpdate", code)
-    if (revision === 1 && isNewest) return disownsBlocks
-    // Only from the fourth revision on does a state update ask its predecessor.
-    if (revision !== undefined && revision < 4) break
-    if (revision === undefined && !isCreatedBy(contracts.StateUpdate.bytecode, code)) {
-      return `WARNING: bridges go on believing ${address}, whose code is not lignum's, and which can declare any ` +
-        "block proven. An upgrade with --resume-at ends that."
-    }
-    if ((yield* onL1Step(step, () => resumeOf(client, address))) !== undefined) break
-    isNewest = false
-  }
-  return "Bridges can still open the blocks that they can open before it is installed."
+  review: Review,
+  successor: "upgrade" | "wind-down"
+): Effect.fn.Return<Lines, L1StepFailed | ContractsDoNotCompile> {
+  const lineage = yield* readLineage(review)
+  // The proposal takes the place of a successor that is named now.
+  const doubts = doubtsOf({ ...lineage, named: undefined }, review)
+  const warnings = doubts.filter(({ level }) => level === "fault" || level === "warning")
+  const unchecked = doubts.filter(({ level }) => level === "unchecked")
+  const newest = lineage.served.find(({ name }) => name !== "WindDown")
+  const opens = newest?.name === "StateUpdate" && newest.revision === 1
+    ? disownsBlocks
+    : "Bridges can still open the blocks that they can open before it is installed."
+  return [
+    successor === "upgrade" ? opens : yield* describeNewestOpen(review),
+    ...warnings.map(({ text }) => `WARNING: ${text}.`),
+    ...warnings.length === 0 ? [] : ["Only an upgrade with --resume-at disowns the earlier contracts StateUpdate."],
+    ...unchecked.map(({ text }) => `An earlier contract is not checked: ${text}.`)
+  ]
 })
 
 /** Each update opens the newest checkpoint that it passes. If that is closed, a succession has closed all blocks. */
@@ -56,7 +52,7 @@ const findNewestOpen = Effect.fnUntraced(function*(review: Review): Effect.fn.Re
 })
 
 /** For a wind-down, after which no block opens. A provider may have dropped the events that show the answer. */
-export const describeNewestOpen = (review: Review): Effect.Effect<string> =>
+const describeNewestOpen = (review: Review): Effect.Effect<string> =>
   Effect.match(Effect.timeout(findNewestOpen(review), "1 minute"), {
     onFailure: () => "WARNING: L1's provider does not show whether bridges can open any block. Try another one.",
     onSuccess: (newest) =>

@@ -17,7 +17,7 @@ import { roughEther } from "../../domain/Ether.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { firstRulesOf, termsAt, type TermChanges } from "../../domain/source/Terms.ts"
 import { upgradeWarnings } from "../config/Incentives.ts"
-import { searched } from "../deploy/CreationCheck.ts"
+import { CreationSearch, searched } from "../trust/CreationSearch.ts"
 import { createSuccessor, planSuccessor } from "../creation/Deploy.ts"
 import { checkMarket, checkReach, fixedAmong, joinFileOf, withVerifiersOf } from "../deploy/DeployRollup.ts"
 import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
@@ -31,6 +31,7 @@ import { readRollupFile } from "../config/readRollupFile.ts"
 import { type Created, type Decision, type DecisionOf, type DecisionRefused, refuse, type RoleChange } from "./Proposal.ts"
 import { beside, type L1Step, nextJoinOf, type RollupFiles, upgradedJoin, type WithConfig, withTeamAccount } from "./RollupFiles.ts"
 import { keepCopy } from "./ReplacedFiles.ts"
+import { journalBeside, recordCreation } from "./Journal.ts"
 import { findHeader } from "./ResumePoint.ts"
 import { createOnce, type Reuse, type Sender } from "./Sending.ts"
 import type { Registry } from "./Progress.ts"
@@ -67,6 +68,10 @@ export const draftNaming = (
 export const draftSuccessor = Effect.fnUntraced(
   function*(files: RollupFiles, registry: Registry, contract: Address, fromBlock?: number): L1Step<Decision> {
     const naming = draftNaming(registry, contract, fromBlock)
+    for (const hint of naming.created) {
+      const found = yield* readL1("finding the successor", (client) => new CreationSearch(client).from(hint.fromBlock, contract))
+      if (found !== undefined) yield* recordCreation(files.join, { contract, fromBlock: found.block })
+    }
     const resumeAt = yield* resumePointOf({ ...naming, client: yield* l1Reader })
     const header = resumeAt && (yield* findHeader(files.deployment, resumeAt))
     return { ...naming, ...header && { header } }
@@ -79,7 +84,7 @@ const create = (
   name: string,
   data: Hex,
   isIntact?: Reuse["isIntact"]
-): ReturnType<typeof createOnce> => createOnce(team, { journal: beside(team.config, "successors.json"), predecessor: inOffice, isIntact }, name, data)
+): ReturnType<typeof createOnce> => createOnce(team, { journal: journalBeside(team.config), predecessor: inOffice, isIntact }, name, data)
 
 export const draftWindDown = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, to: Address): L1Step<Decision> {

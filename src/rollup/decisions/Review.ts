@@ -28,7 +28,7 @@ import { readRegistry, readProgress, type Registry } from "./Progress.ts"
 import { describeSuccessor, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
 import { describeSwitchOff, objectionsTo } from "./SwitchOff.ts"
 
-export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built">> {
+export interface Reviewer extends RollupContracts, Partial<Pick<Review, "built" | "recorded">> {
   readonly deployment: Review["deployment"]
   /** The validator that is asked to sign. */
   readonly validator?: ValidatorKey

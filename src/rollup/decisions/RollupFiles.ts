@@ -13,7 +13,8 @@ import { readDeployedRollup } from "../config/DeployedRollup.ts"
 import { checkDeployed, joinFileOf } from "../deploy/DeployRollup.ts"
 import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
-import { type DecisionOf, type DecisionRefused, keysOf, refuse } from "./Proposal.ts"
+import { recordedBeside } from "./Journal.ts"
+import { type Created, type DecisionOf, type DecisionRefused, keysOf, refuse } from "./Proposal.ts"
 import type { Sender } from "./Sending.ts"
 
 export interface RollupFiles {
@@ -23,6 +24,8 @@ export interface RollupFiles {
   /** The path of `join.json`, and that of `rollup.json` on the team's machine. */
   readonly join: string
   readonly config?: string
+  /** The entries of the `successors.json` beside `join.json`. */
+  readonly recorded?: ReadonlyArray<Created>
 }
 
 export type WithConfig = RollupFiles & { readonly config: string }
@@ -38,7 +41,8 @@ export const nextJoinOf = ({ join }: RollupFiles): string => beside(join, "join.
 
 export const openJoin = Effect.fnUntraced(function*(join: string, url: string): FileStep<RollupFiles> {
   const deployment = yield* readJoinFile(join)
-  return { url, deployment, confirmations: deployment.l1.confirmations ?? defaultConfirmations, join }
+  const recorded = yield* recordedBeside(join)
+  return { url, deployment, confirmations: deployment.l1.confirmations ?? defaultConfirmations, join, recorded }
 })
 
 /** Reads no key. */

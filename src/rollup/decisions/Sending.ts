@@ -1,7 +1,7 @@
 /**
  * The transactions of a decision. A running `post` may use the same account, so no nonce is planned ahead.
  */
-import { Effect, FileSystem, Option, type PlatformError, Schema } from "effect"
+import { Effect, type FileSystem, Option, type PlatformError } from "effect"
 import { concat, getContractAddress, type Hex, keccak256, type PublicClient } from "viem"
 import type { Transaction } from "../../chains/l1/account/L1Account.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
@@ -9,10 +9,11 @@ import { type PaidContracts, payerOf } from "../../chains/l1/account/Registratio
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { sendFrom } from "../../chains/l1/account/Payer.ts"
 import type { QuorumCertificate } from "../../domain/Checkpoint.ts"
-import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
-import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { type Address, toAddress } from "../../domain/Hash.ts"
+import { type ConfigurationUnusable, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { installCall } from "../posting/DueCalls.ts"
-import { callOf, Created, type Proposal } from "./Proposal.ts"
+import { readJournal } from "./Journal.ts"
+import { callOf, type Created, type Proposal } from "./Proposal.ts"
 import { readRegistry, readProgress } from "./Progress.ts"
 
 export type Sender = PaidContracts
@@ -54,8 +55,6 @@ export const installSuccessor = (sender: Sender, contract: Address): Effect.Effe
     isDone: (blockNumber) => Effect.map(readRegistry(sender, blockNumber), ({ inOffice }) => inOffice === contract)
   })
 
-const Journal = Schema.Array(Schema.Struct({ ...Created.fields, creation: Bytes32 }))
-
 /** Which contracts of earlier runs are used again. */
 export interface Reuse {
   readonly journal: string
@@ -78,8 +77,7 @@ export const createOnce = Effect.fnUntraced(function*(
   FileSystem.FileSystem
 > {
   const [step, creation] = [`deploying ${name}`, keccak256(concat([predecessor, data]))]
-  const fs = yield* FileSystem.FileSystem
-  let entries = (yield* fs.exists(journal)) ? yield* readConfigurationFile(Journal, journal) : []
+  let entries = yield* readJournal(journal)
   const find = (blockNumber: bigint): Effect.Effect<Option.Option<Created>, L1StepFailed, L1Client> =>
     Effect.findFirst(
       entries.filter((entry) => entry.creation === creation),

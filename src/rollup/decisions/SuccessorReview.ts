@@ -23,10 +23,12 @@ import { ether, exactEther } from "../../domain/Ether.ts"
 import { explainRefund } from "../../domain/fees/RefundSizing.ts"
 import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
-import { findCreations } from "../deploy/CreationCheck.ts"
+import { CreationSearch } from "../trust/CreationSearch.ts"
+import type { LineageOptions } from "../trust/Lineage.ts"
+import { folderOf } from "../trust/VerifierOrigin.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
 import { describeLead, readDeputyTime } from "./LeadChange.ts"
-import { describeInheritance, describeNewestOpen, disownsBlocks } from "./OpenBlocks.ts"
+import { describeInheritance, disownsBlocks } from "./OpenBlocks.ts"
 import { type DecisionOf, type DecisionRefused, refuse } from "./Proposal.ts"
 import type { Registry } from "./Progress.ts"
 import { describeHeader, describeTotals, describeValidators, findHeader, type Servers } from "./ResumePoint.ts"
@@ -35,8 +37,8 @@ import { readPayee, readUnearned, windDownCode } from "./WindDown.ts"
 export type Lines = ReadonlyArray<string>
 export type ReviewFailed = DecisionRefused | L1StepFailed | ContractsDoNotCompile
 
-export interface Review extends RollupContracts {
-  readonly deployment: RollupContracts["deployment"] & Servers & Pick<JoinFile, "source">
+export interface Review extends RollupContracts, Pick<LineageOptions, "recorded"> {
+  readonly deployment: LineageOptions["deployment"] & Servers & Pick<JoinFile, "source">
   readonly client: PublicClient
   readonly registry: Registry
   /** Verifiers that the reviewer has built, and that the successor must have. */
@@ -56,7 +58,7 @@ const unlessReverted = <A>(answer: Promise<A>): Promise<A | undefined> =>
 /** The data of the transaction that created a contract. Empty if it is not found. */
 const creationOf = async (subject: Pick<Subject, "client" | "created">, address: Address): Promise<Hex> => {
   const hint = subject.created.find(({ contract }) => contract === address) ?? subject.created[0]
-  return (hint && (await findCreations(subject.client, hint.fromBlock, new Set([address]))).get(address)) ?? "0x"
+  return (hint && await new CreationSearch(subject.client).from(hint.fromBlock, address))?.data ?? "0x"
 }
 
 export const keysIn = (rollup: Pick<Review, "client">, address: Address): Promise<Hex | undefined> =>
@@ -71,9 +73,7 @@ const originOf = async (
   keys: Hex | undefined
 ): Promise<string> => {
   const data = await creationOf(subject, address)
-  // A verifier of two contracts gets the first one as its last argument, and its keys are the hash of that one's code.
-  const inner = toAddress(`0x${data.slice(2).slice(-40).padStart(40, "0")}`)
-  const built = subject.built.find((each) => each.verifyingKeys === keys && each.contracts.at(-1)!.data(build, inner) === data)
+  const built = folderOf({ build, built: subject.built }, keys, data)
   if (built?.developmentOnly)
     return `WARNING: it is the verifier of your ${built.system} keys, which are for development only`
   if (built !== undefined) return `it is the verifier of your ${built.system} keys`
@@ -232,7 +232,7 @@ const describeUpgrade = Effect.fnUntraced(function*(
     `UPGRADE: ${subject.contract} replaces the contract StateUpdate ${subject.registry.inOffice}.`,
     `It was created from lignum's own code, of ${versionOf(build, bytecode)}. The money stays in the vault.`,
     ...resumeAt === undefined
-      ? ["It continues from the last settled block, and skips no proof.", yield* describeInheritance(subject, build)]
+      ? ["It continues from the last settled block, and skips no proof.", ...yield* describeInheritance(subject, "upgrade")]
       : yield* describeResume(subject, resumeAt),
     ...yield* onL1Step(step, () => describeDebts(subject, resumeAt !== undefined)),
     verifiers.length === 0 ? "WARNING: it has no verifier, so nothing can be proven." : "It takes only these proofs.",
@@ -258,7 +258,7 @@ const describeWindDown = Effect.fnUntraced(
       `  settlement fund ${ether(fund)}, protocol reserve ${ether(reserve)},`,
       `  fees of unproven blocks ${ether(fees)}, redundancy shares ${ether(shares)}`,
       "Provers keep their credits and bonds. Bridges can still open the blocks that are proven by then, and no others.",
-      yield* describeNewestOpen(subject),
+      ...yield* describeInheritance(subject, "wind-down"),
       ...systems < known ? [unnoticed] : [],
       ...debts > 0n ? [`WARNING: the vault owes ${ether(debts)} to provers, which the wind-down does not pay.`] : []
     ]

@@ -56,7 +56,21 @@ const govern = Effect.fnUntraced(function*({ at, chain, l1 }, file) {
   yield* succeeding("decide", at(file), "--config", at("rollup.json"))
 })
 
+/** The contracts that an earlier release has created, named or installed leave no doubt. */
+const expectTrusted = Effect.fnUntraced(function*({ at, l1 }) {
+  const flags = ["--l1", l1, "--keys", at("keys"), "--json"]
+  const { checks } = lastLine(yield* succeeding("check", "deployment", at("join.json"), ...flags))
+  const trust = checks.filter(({ subject }) => /their creation|the upgrades|the verifiers' code/.test(subject))
+  expect(trust.map(({ reason, result, severity }) => result === "ok" && !severity || reason)).toEqual([true, true, true])
+})
+
 describe("format 3", () => {
+  for (const name of ["sequencer", "validator", "terms", "governed", "cut", "led", "booked"]) {
+    stored(`the rollup "${name}" passes the check of its deployment`, restoreRollup(3, name, "then"), function*(stage) {
+      yield* expectTrusted(stage)
+    })
+  }
+
   stored("a sequencer keeps its blocks, files and waiting input, and posts the next checkpoint", restoreRollup(3, "sequencer"), function*({ at, chain }) {
     const before = yield* Effect.promise(() => chain.getBlockNumber({ cacheTime: 0 }))
     yield* deployRollup(at("rollup.json"))
@@ -80,7 +94,7 @@ describe("format 3", () => {
     expect(yield* checkpointsUpTo(view, 6)).toEqual([2, 4, 6])
   })
 
-  stored("an approved upgrade is named and installed", restoreRollup(3, "validator", "then"), function*({ at, chain }) {
+  stored("an approved upgrade is named and installed", restoreRollup(3, "validator", "then"), function*({ at, chain, l1 }) {
     const read = (name) => JSON.parse(readFileSync(at(name), "utf8"))
     const next = read("join.next.json")
     const decide = Effect.promise(() => lignumHere(["decide", at("approval.json"), "--config", at("rollup.json")]))
@@ -90,6 +104,7 @@ describe("format 3", () => {
     yield* passAWeek(chain)
     expect(yield* decide).toMatchObject({ code: 0 })
     expect(read("join.json").rollup).toEqual(next.rollup)
+    yield* expectTrusted({ at, l1 })
   })
 
   stored("a validator keeps its changed terms and compressed witnesses", restoreRollup(3, "terms"), function*(stage) {
@@ -124,6 +139,7 @@ describe("format 3", () => {
     const words = ["watch", "--join", at("join.json"), "--l1", l1, "--once", "--json"]
     const watched = yield* Effect.promise(() => lignumHere(words))
     expect(lastLine(watched).rollup.settling).toMatchObject({ settledBlock: 2 })
+    yield* expectTrusted(stage)
   })
 
   stored("a validator stands by its signed cut, although a further block has closed that batch", restoreRollup(3, "cut"), function*(stage) {
@@ -155,6 +171,7 @@ describe("format 3", () => {
     expect(read("join.json").rollup).toEqual(next.rollup)
     const watched = yield* Effect.promise(() => lignumHere(["watch", "--join", at("join.json"), "--l1", l1, "--once", "--json"]))
     expect(lastLine(watched).rollup).toMatchObject({ registeredProvers: 1 })
+    yield* expectTrusted(stage)
   })
 
   stored("a buyer resumes its order, and settles its booked run under the gas schedule", restoreRollup(3, "booked", "then"), function*(stage) {

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { resolve } from "node:path"
 import { runCompiler } from "../../../src/chains/l1/contracts/ContractBuild.ts"
-import { findCreations } from "../../../src/rollup/deploy/CreationCheck.ts"
+import { CreationSearch } from "../../../src/rollup/trust/CreationSearch.ts"
 import { commandsIn } from "../deciding.ts"
 import { account, live } from "../deploying.ts"
 
@@ -24,11 +24,12 @@ live("each written compiler input, with its arguments, gives the transaction tha
     const deployed = ["CheckpointRegistry", "FeeSignal", "Groth16BatchVerifier", "ProverRegistry", "RewardVault", "StateUpdate"]
     assert.sameMembers(folders.map((name) => name.split("-")[0]), [...deployed, "CounterVerifier", "StateUpdate", "WindDown"])
     const contracts = folders.map((folder) => ({ folder, ...json(`explorer/${folder}/contract.json`) }))
-    const sent = await findCreations(chain, 0, new Set(contracts.map(({ address }) => address)))
+    const search = new CreationSearch(chain)
     for (const { address, compilerVersion, constructorArguments, contractName, folder } of contracts) {
       const input = readFileSync(at(`explorer/${folder}/input.json`), "utf8")
       const [file, name] = contractName.split(":")
-      assert.strictEqual(`0x${(await compile(input))[file][name].evm.bytecode.object}${constructorArguments}`, sent.get(address), name)
+      const { data } = await search.from(0, address)
+      assert.strictEqual(`0x${(await compile(input))[file][name].evm.bytecode.object}${constructorArguments}`, data, name)
       assert.isEmpty(Object.keys(JSON.parse(input).sources).filter((source) => /^[./]/.test(source)))
       assert.include(`v${createRequire(import.meta.url)("solc").version()}`, `${compilerVersion}.`)
     }

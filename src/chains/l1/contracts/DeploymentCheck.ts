@@ -15,7 +15,7 @@ import { earlierRevisionOf, revisionLacks, rotationLacks } from "./EarlierRevisi
 import { attempt, DeploymentFailed } from "./DeploymentFailed.ts"
 import { readGovernance } from "./Governance.ts"
 import { compareMarket, shortFund } from "./MarketCheck.ts"
-import { isWindDown, readLine, resumeOf, verifierIn } from "./Successors.ts"
+import { isWindDown, readLine, verifierIn } from "./Successors.ts"
 import { activeStateUpdate, predecessorsOf, readOne, registryGetters } from "./Getters.ts"
 
 /** The genesis block, which is the first proven tip. */
@@ -45,7 +45,9 @@ export const deploymentRules = {
   chain: "The chain id of L1 is the one in the file.",
   contracts: "Each address in the file has a contract.",
   code: "The contracts have the code of this or an earlier version of lignum.",
-  creation: "The contracts were created with this code, and with no other verifiers and first validators than those in the files.",
+  creation: "The contracts were created with this code, and with no other verifiers than those in the files.",
+  line: "The file names the first contract `StateUpdate`, and each successor belongs to the file's other contracts.",
+  verifierCode: "Each verifier that bridges rely on was created from the key folder whose keys it reports.",
   links: "The contracts know each other by the addresses in the file.",
   genesis: "The registry began with the hash and the state root of the rollup's first block.",
   validators: "`rollup.json` has the active validators or the first ones, in the same order.",
@@ -327,23 +329,13 @@ export const lacksOf = (client: PublicClient, { registry }: Deployment): Effect.
   })
 
 /** What the validators have decided about the state update and its verifiers, or undefined. */
-export const decidedIn = (client: PublicClient, deployment: Deployment, { contracts, office }: Expected): Effect.Effect<string | undefined, DeploymentFailed> =>
+export const decidedIn = (client: PublicClient, deployment: Deployment, { office }: Expected): Effect.Effect<string | undefined, DeploymentFailed> =>
   attempt("reading the validators' decisions", async () => {
     const address = office ?? deployment.stateUpdate
     const notes: Array<string> = []
-    if (address !== deployment.stateUpdate) {
-      const code = (await client.getCode({ address })) ?? "0x"
-      const isKnown = isCreatedBy(contracts.contracts.StateUpdate.bytecode, code) ||
-        earlierRevisionOf("StateUpdate", code) !== undefined
-      notes.push(`they are those of the successor ${address}, whose ${isKnown ? "creation is not checked here" : "code is not lignum's"}`)
-    }
+    if (address !== deployment.stateUpdate) notes.push(`they are those of the successor ${address}`)
     for (const [system, { id }] of Object.entries(deployment.proofSystems)) {
       if (await verifierIn(client, address, id) === zeroAddress) notes.push(`${system} is switched off`)
-    }
-    const { named, served } = await readLine(client, deployment)
-    for (const successor of [...named === undefined ? [] : [named], ...served.slice(0, -1)]) {
-      const [block, skips] = [await resumeOf(client, successor), successor === named ? "will skip" : "has skipped"]
-      if (block !== undefined) notes.push(`the successor ${successor} ${skips} the proofs up to block ${block} (ST-11)`)
     }
     return notes.length === 0 ? undefined : notes.join("; ")
   })

@@ -38,7 +38,7 @@ export interface Succession {
 const idsAtOnce = 32
 
 /** A successor's code can be anything. The first call always succeeds, and so tells its reverts from a failed request. */
-const readOrNull = async <A>(
+export const readOrNull = async <A>(
   client: PublicClient,
   { block, registry }: Pick<Succession, "block" | "registry">,
   getters: ReadonlyArray<Getter<A>>
@@ -49,7 +49,7 @@ const readOrNull = async <A>(
   return values.slice(1) as Array<A | null>
 }
 
-const keysGetter = (verifier: Address): Getter<Hex> => gettersOf(groth16BatchVerifierAbi, verifier)("verifyingKeysHash")
+export const keysGetter = (verifier: Address): Getter<Hex> => gettersOf(groth16BatchVerifierAbi, verifier)("verifyingKeysHash")
 
 /** The verifiers that are on in a state update, with their keys. */
 export const keysOn = async (

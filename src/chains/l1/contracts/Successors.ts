@@ -57,9 +57,13 @@ export const resumeOf = async (client: PublicClient, address: Address): Promise<
 }
 
 /** All verifiers that are on. A state update does not tell their number, so every id is tried. */
-export const verifiersIn = async (client: PublicClient, address: Address): Promise<ReadonlyArray<Address>> => {
+export const verifiersById = async (client: PublicClient, address: Address): Promise<ReadonlyMap<number, Address>> => {
   const found = await readEach(client, "latest", Array.makeBy(256, stateUpdateGetters(address).verifierOf))
-  return found.filter((verifier) => verifier !== zeroAddress)
+  return new Map([...found.entries()].filter(([, verifier]) => verifier !== zeroAddress))
+}
+
+export const verifiersIn = async (client: PublicClient, address: Address): Promise<ReadonlyArray<Address>> => {
+  return [...(await verifiersById(client, address)).values()]
 }
 
 /** The state update that a file describes: the newest one, or the named one if only that has the file's verifiers. */

@@ -1,0 +1,31 @@
+/**
+ * `successors.json` records where the contracts of each upgrade were created. So `propose` creates none of them twice,
+ * and checks find their creations. `join.json` has no such field, because nodes of earlier versions would refuse it.
+ */
+import { Effect, FileSystem, type PlatformError, Schema } from "effect"
+import { dirname, resolve } from "node:path"
+import { Bytes32, toHex32 } from "../../domain/Hash.ts"
+import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { Created } from "./Proposal.ts"
+
+const Journal = Schema.Array(Schema.Struct({ ...Created.fields, creation: Bytes32 }))
+
+type Step<A> = Effect.fn.Return<A, ConfigurationUnusable | PlatformError.PlatformError, FileSystem.FileSystem>
+
+export const journalBeside = (file: string): string => resolve(dirname(file), "successors.json")
+
+export const readJournal = Effect.fnUntraced(function*(path: string): Step<typeof Journal.Type> {
+  const fs = yield* FileSystem.FileSystem
+  return (yield* fs.exists(path)) ? yield* readConfigurationFile(Journal, path) : []
+})
+
+/** For a check, the entries are only hints. So a damaged journal does not stop it. */
+export const recordedBeside = (file: string): Effect.Effect<ReadonlyArray<Created>, never, FileSystem.FileSystem> =>
+  Effect.catch(readJournal(journalBeside(file)), ({ message }) => Effect.as(Effect.logWarning(message), []))
+
+/** Records a successor that another program has created. */
+export const recordCreation = Effect.fnUntraced(function*(file: string, created: Created): Step<void> {
+  const entries = yield* readJournal(journalBeside(file))
+  if (entries.some(({ contract }) => contract === created.contract)) return
+  yield* writeJson(journalBeside(file), [...entries, { ...created, creation: toHex32(0n) }])
+})

@@ -1,0 +1,165 @@
+/**
+ * Judges the contracts that a rollup's bridges trust, for `check deployment` and `review`. Pure.
+ *
+ * A contract that pretends to be another one is a fault. What an honest team may also do is a warning. Example: in the
+ * line A, X, B, where only X has foreign code, X gets a warning, because B lets it answer bridges. If B resumes at a
+ * checkpoint, it disowns A and X, and a remark is left. If the file calls B the first, that is a fault in both cases.
+ */
+import { Struct } from "effect"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import type { Address } from "../../domain/Hash.ts"
+import { searched } from "./CreationSearch.ts"
+import type { Contract, KnownMember, Lineage, Member, Verifier } from "./Lineage.ts"
+
+/** The worst first. */
+export const levels = ["fault", "warning", "unchecked", "remark"] as const
+
+export interface Doubt {
+  readonly about: "creation" | "line" | "verifierCode"
+  readonly level: typeof levels[number]
+  readonly text: string
+}
+
+type Doubts = ReadonlyArray<Doubt>
+
+/** What the rollup's files and the reader's key folders say. */
+export interface Claims {
+  readonly deployment: Deployment
+  /** The state update that must have the file's verifiers. A review has none: its keys are the next ones. */
+  readonly office?: Address | undefined
+  /** The proof systems of the key folders. */
+  readonly systems?: ReadonlyArray<string>
+}
+
+const doubtsAbout = (about: Doubt["about"]) => (level: Doubt["level"], text: string): Doubts => [{ about, level, text }]
+const ofCreation = doubtsAbout("creation")
+const ofLine = doubtsAbout("line")
+const ofVerifier = doubtsAbout("verifierCode")
+
+const notFound = (contract: string): string =>
+  `the creation of ${contract} was not found. Put the team's successors.json beside join.json, or use an archive node`
+
+const judgeCreation = ({ address, creation, name }: Contract, { block }: Deployment): Doubts => {
+  const contract = `${name} (${address})`
+  switch (creation) {
+    case "lignum":
+      return []
+    case "other":
+      return ofCreation(
+        "fault",
+        `${contract} was created by other code, which can have written anything into its storage`
+      )
+    case "misplaced":
+      return ofCreation("fault", `no transaction in the ${searched} blocks from block ${block} on created ${contract}`)
+    case "not found":
+      return ofCreation("unchecked", notFound(contract))
+  }
+}
+
+const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office, systems = [] }: Claims): Doubts => {
+  const { acceptsJunk, address, folder, id, isOn, matches } = verifier
+  // The id counts, too: a second entry of the same verifier would survive its switch-off.
+  const listed = Object.entries(deployment.proofSystems)
+  const [system] = listed.find(([, each]) => each.id === id && each.verifier === address) ?? []
+  const isFirst = member === deployment.stateUpdate
+  if (member === office && system === undefined && (isOn || isFirst)) {
+    const hidden = `the contract StateUpdate was created with the verifier ${address}, which the file does not have ` +
+      `as proof system ${id}. Its maker may be able to prove false blocks`
+    const ifStale = isFirst ? "" : ". If the file is older than the last upgrade, check the new one"
+    return ofCreation("fault", hidden + ifStale)
+  }
+  const which = `the verifier ${address} of StateUpdate ${member}`
+  const isStated = member === office && system !== undefined
+  // Development chains run on mock verifiers.
+  const isPublic = !isDevelopmentChain(deployment.chainId)
+  const lax = acceptsJunk
+    ? ofVerifier(isPublic ? "warning" : "remark", `the verifier ${address} accepts an invented proof`)
+    : []
+  if (folder === undefined) {
+    if (isStated && systems.includes(system)) {
+      return ofVerifier("fault", `${which} has other keys than your folder for ${system}`)
+    }
+    return [...lax, ...ofVerifier("unchecked", `you gave no key folder for ${which}. Pass it with --keys`)]
+  }
+  if (matches === undefined) return [...lax, ...ofVerifier("unchecked", notFound(which))]
+  if (!matches) {
+    const other = `${which} reports your ${folder.system} keys, but was not created from their folder`
+    if (acceptsJunk) return ofVerifier("fault", `${other}, and accepts an invented proof`)
+    // An honest upgrade can replace a verifier's code, and keep its keys.
+    return isStated
+      ? ofVerifier("fault", other)
+      : ofVerifier("warning", `${other}. Pass its own folder with --keys, too`)
+  }
+  if (folder.forgeable !== undefined) return ofVerifier("fault", `${which} is unsafe: ${folder.forgeable}`)
+  if (!isPublic || !folder.developmentOnly) return lax
+  return ofVerifier("warning", `${which} has development keys, whose maker can forge proofs`)
+}
+
+const judgeKnown = (member: KnownMember, claims: Claims): Doubts => {
+  const { address, links, name, verifiers } = member
+  const { deployment } = claims
+  return [
+    ...judgeCreation(member, deployment),
+    ...Struct.keys(links).filter((link) => links[link] !== deployment[link]).flatMap((link) => {
+      return ofLine(
+        "fault",
+        `${name} (${address}) has ${links[link]} as its \`${link}\` instead of ${deployment[link]}`
+      )
+    }),
+    ...verifiers.flatMap((verifier) => judgeVerifier(verifier, address, claims))
+  ]
+}
+
+const foreign = "whose code is not lignum's, and which can declare any block proven"
+
+const judgeServed = (member: Member, claims: Claims): Doubts =>
+  member.name === "foreign"
+    ? ofLine("warning", `bridges go on believing ${member.address}, ${foreign}`)
+    : judgeKnown(member, claims)
+
+const judgeNamed = (member: Member, claims: Claims): Doubts => {
+  const named = `a decision has named the successor ${member.address}`
+  if (member.name === "foreign") return ofLine("warning", `${named}, ${foreign}`)
+  const remark = member.name === "WindDown" ? `${named}, which ends the rollup` : named
+  return [...ofLine("remark", remark), ...judgeSkip(member, "will skip"), ...judgeKnown(member, claims)]
+}
+
+const judgeDisowned = (member: Member, claims: Claims): Doubts => {
+  if (judgeServed(member, claims).length === 0) return []
+  return ofLine("remark", `no bridge should pin the disowned ${member.address}, which is not known to be sound`)
+}
+
+const resumePointOf = (member: Member): number | undefined => member.name === "foreign" ? undefined : member.resumesAt
+
+const judgeSkip = (member: Member, skips: string): Doubts => {
+  const block = resumePointOf(member)
+  if (block === undefined) return []
+  return ofLine("remark", `the successor ${member.address} ${skips} the proofs up to block ${block} (ST-11)`)
+}
+
+/** A contract that takes office twice overwrites its predecessor in the registry, which cuts the line. */
+const judgeStart = (served: ReadonlyArray<Member>, { stateUpdate }: Deployment): Doubts => {
+  const line = served.map(({ address }) => address)
+  const first = `the file calls ${stateUpdate} the first StateUpdate`
+  if (!line.includes(stateUpdate)) return ofLine("fault", `${first}, but the line on L1 does not lead back to it`)
+  const hidden = line.slice(line.indexOf(stateUpdate) + 1)
+  return hidden.length === 0 ? [] : ofLine("fault", `${first}, and hides its predecessor ${hidden.join(", ")}`)
+}
+
+/** Lists all that speaks against trusting a rollup, the worst first. */
+export const doubtsOf = ({ fixed, named, served }: Lineage, claims: Claims): Doubts => {
+  // Only its creation shows that a contract which claims to resume has no predecessor in its storage.
+  const resumed = served.findIndex((each) => {
+    return each.name !== "foreign" && each.resumesAt !== undefined && each.creation === "lignum"
+  })
+  const trusted = resumed < 0 ? served.length : resumed + 1
+  return [
+    ...judgeStart(served, claims.deployment),
+    ...fixed.flatMap((contract) => judgeCreation(contract, claims.deployment)),
+    ...named === undefined ? [] : judgeNamed(named, claims),
+    ...served.flatMap((member) => judgeSkip(member, "has skipped")),
+    ...served.slice(0, trusted).flatMap((member) => judgeServed(member, claims)),
+    ...served.slice(trusted).flatMap((member) => judgeDisowned(member, claims))
+  ].toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level))
+}

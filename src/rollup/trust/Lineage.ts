@@ -1,0 +1,181 @@
+/**
+ * Reads where the contracts come from that a rollup's bridges trust. `Doubts.ts` judges the result.
+ *
+ * A successor takes its tip from its predecessor, and lets that one answer bridges for ever (ST-10). So the line is
+ * followed to its end on L1, and not to the contract that the rollup's file calls the first.
+ */
+import { Effect, Record } from "effect"
+import { decodeAbiParameters, type Hex, parseAbiParameters, type PublicClient } from "viem"
+import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountSteps.ts"
+import { stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
+import type { ContractBuild, ContractName, ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
+import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { isCreatedBy, knownContracts } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { earlierCreation, earlierRevisionOf } from "../../chains/l1/contracts/EarlierRevisions.ts"
+import * as Getters from "../../chains/l1/contracts/Getters.ts"
+import { isWindDown, resumeOf, verifiersById } from "../../chains/l1/contracts/Successors.ts"
+import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import type { VerifierCode } from "../creation/VerifierCode.ts"
+import type { Created } from "../decisions/Proposal.ts"
+import { windDownCode } from "../decisions/WindDown.ts"
+import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
+import { CreationSearch, type FoundCreation } from "./CreationSearch.ts"
+import { readVerifierOrigin, type VerifierOrigin } from "./VerifierOrigin.ts"
+
+export interface Contract {
+  readonly name: ContractName | "WindDown"
+  readonly address: Address
+  /** Whose code created it. It is `misplaced` if the blocks that the file names for the deployment do not have it. */
+  readonly creation: "lignum" | "other" | "misplaced" | "not found"
+}
+
+export interface Verifier extends VerifierOrigin {
+  readonly id: number
+  readonly isOn: boolean
+}
+
+type Links = Partial<Pick<Deployment, "provers" | "registry" | "vault">>
+
+/** A state update or a wind-down with lignum's code. */
+export interface KnownMember extends Contract {
+  readonly links: Links
+  readonly verifiers: ReadonlyArray<Verifier>
+  /** Undefined for today's. */
+  readonly revision?: number | undefined
+  /** The block up to which it skips all proofs (ST-11). */
+  readonly resumesAt?: number | undefined
+}
+
+export type Member = KnownMember | { readonly name: "foreign"; readonly address: Address }
+
+export interface Lineage {
+  /** The contracts that no upgrade replaces. */
+  readonly fixed: ReadonlyArray<Contract>
+  /** The contracts that are or were in office, newest first. */
+  readonly served: ReadonlyArray<Member>
+  /** The successor that waits for its installation. */
+  readonly named: Member | undefined
+}
+
+export interface LineageOptions {
+  readonly client: PublicClient
+  readonly deployment: Deployment
+  /** The verifiers of the reader's key folders. */
+  readonly built: ReadonlyArray<VerifierCode>
+  /** Where the contracts of upgrades were created. */
+  readonly recorded?: ReadonlyArray<Created> | undefined
+}
+
+/** The first arguments of a state update's constructor, which are the same in all revisions. */
+const firstArguments = parseAbiParameters("address[3] links, uint256[6] checkpoint, address[] verifiers")
+
+class LineageReader {
+  readonly #options: LineageOptions
+  readonly #build: ContractBuild
+  readonly #windDown: Hex | undefined
+  readonly #search: CreationSearch
+
+  constructor(options: LineageOptions, build: ContractBuild, windDown: Hex | undefined) {
+    this.#options = options
+    this.#build = build
+    this.#windDown = windDown
+    this.#search = new CreationSearch(options.client)
+  }
+
+  async read(line: ReadonlyArray<Address>, named: Address | undefined): Promise<Lineage> {
+    const { deployment } = this.#options
+    const fixed: Array<Contract> = []
+    for (const [name, address] of knownContracts({ ...deployment, proofSystems: {} })) {
+      if (name !== "StateUpdate") fixed.push((await this.#contract(name, address, deployment.stateUpdate)).contract)
+    }
+    const served: Array<Member> = []
+    for (const address of line) served.push(await this.#member(address))
+    return { fixed, served, named: named && await this.#member(named) }
+  }
+
+  /** @param member the member of the line that the contract was deployed with */
+  async #find(address: Address, member: Address): Promise<FoundCreation | "misplaced" | "not found"> {
+    const { deployment, recorded = [] } = this.#options
+    const stated = member === deployment.stateUpdate
+      ? await this.#search.from(deployment.block, address).catch(() => "not found" as const)
+      : "not found"
+    return await this.#search.anywhere(deployment, recorded, address, member) ?? stated ?? "misplaced"
+  }
+
+  /** Also returns the constructor's arguments, if lignum's code created the contract. */
+  async #contract(
+    name: Contract["name"],
+    address: Address,
+    member: Address
+  ): Promise<{ contract: Contract; args?: Hex }> {
+    const found = await this.#find(address, member)
+    if (typeof found === "string") return { contract: { name, address, creation: found } }
+    const { block, data } = found
+    const code = name === "WindDown"
+      ? this.#windDown!
+      : earlierCreation(name, data) ?? this.#build.contracts[name].bytecode
+    if (!data.startsWith(code)) return { contract: { name, address, creation: "other" } }
+    // Programs read events from the file's block on, so a later block would hide the first ones.
+    const creation = block < this.#options.deployment.block ? "misplaced" : "lignum"
+    return { contract: { name, address, creation }, args: `0x${data.slice(code.length)}` }
+  }
+
+  async #member(address: Address): Promise<Member> {
+    const code = await this.#options.client.getCode({ address }) ?? "0x"
+    const revision = earlierRevisionOf("StateUpdate", code)
+    if (revision !== undefined || isCreatedBy(this.#build.contracts.StateUpdate.bytecode, code)) {
+      return { ...await this.#stateUpdate(address), revision }
+    }
+    if (this.#windDown === undefined || !isCreatedBy(this.#windDown, code)) return { name: "foreign", address }
+    const { args, contract } = await this.#contract("WindDown", address, address)
+    const vault = args && decodeAbiParameters([{ type: "address" }], args)[0]
+    return { ...contract, links: vault === undefined ? {} : { vault: toAddress(vault) }, verifiers: [] }
+  }
+
+  async #stateUpdate(address: Address): Promise<KnownMember> {
+    const { built, client, deployment: { registry } } = this.#options
+    const { args, contract } = await this.#contract("StateUpdate", address, address)
+    const get = Getters.gettersOf(stateUpdateAbi, address)
+    const linked = { provers: get("provers"), registry: get("registry"), vault: get("vault") }
+    const links = Record.map(await Getters.readAt(client, "latest", linked), toAddress)
+    // Only the creation shows a verifier that is switched off by now, and where an early revision resumes.
+    const [, checkpoint, given] = args === undefined ? [] : decodeAbiParameters(firstArguments, args)
+    const [parent = 0n, number] = checkpoint ?? []
+    const on = await verifiersById(client, address)
+    const verifiers: Array<Verifier> = []
+    for (const [id, verifier] of given?.map((each, i) => [i + 1, toAddress(each)] as const) ?? on) {
+      const found = await this.#find(verifier, address)
+      const data = typeof found === "string" ? undefined : found.data
+      const origin = await readVerifierOrigin({ client, registry, build: this.#build, built }, verifier, data)
+      verifiers.push({ ...origin, id, isOn: on.has(id) })
+    }
+    const resumesAt = parent === 0n ? await resumeOf(client, address) : Number(number)
+    return { ...contract, links, verifiers, resumesAt }
+  }
+}
+
+/** The named successor, unless the time to install it is over. */
+const readNamed = async ({ client, deployment }: LineageOptions): Promise<Address | undefined> => {
+  const { successionDelay, successor } = Getters.registryGetters(deployment)
+  const { delay, named } = await Getters.readAt(client, "latest", { delay: successionDelay, named: successor })
+  return named === null || (await client.getBlock()).timestamp > named.dueAt + BigInt(delay)
+    ? undefined
+    : named.contract
+}
+
+export const readLineage = Effect.fnUntraced(function*(
+  options: LineageOptions
+): Effect.fn.Return<Lineage, L1StepFailed | ContractsDoNotCompile> {
+  const { client, deployment: { registry } } = options
+  const step = "following the line of the contracts StateUpdate"
+  const { hasWindDown, line, named } = yield* onL1Step(step, async () => {
+    const named = await readNamed(options)
+    const active = await Getters.activeStateUpdate(client, { registry })
+    const line = [active, ...await Getters.predecessorsOf(client, { registry, stateUpdate: zeroAddress }, active)]
+    const ending = await Promise.all([...line, named ?? active].map((address) => isWindDown(client, address)))
+    return { line, named, hasWindDown: ending.includes(true) }
+  })
+  // The wind-down's code has to be compiled first, which takes seconds.
+  const reader = new LineageReader(options, yield* compiledContracts, hasWindDown ? yield* windDownCode : undefined)
+  return yield* onL1Step(step, () => reader.read(line, named))
+})

@@ -1,0 +1,66 @@
+/**
+ * Compares a verifier on L1 with the reader's key folders. The hash of its keys shows nothing by itself, because any
+ * contract can report any hash.
+ */
+import { type Hex, pad, type PublicClient } from "viem"
+import { groth16BatchVerifierAbi as abi } from "../../chains/l1/contracts/abi.ts"
+import type { ContractBuild } from "../../chains/l1/contracts/ContractBuild.ts"
+import { keysGetter, readOrNull } from "../../chains/l1/contracts/Objections.ts"
+import { type Address, toAddress } from "../../domain/Hash.ts"
+import type { VerifierCode } from "../creation/VerifierCode.ts"
+
+interface Reader {
+  readonly client: PublicClient
+  readonly registry: Address
+  readonly build: ContractBuild
+  readonly built: ReadonlyArray<VerifierCode>
+}
+
+export interface VerifierOrigin {
+  readonly address: Address
+  /** The key folder that it was created from, or else one that has the keys which it reports. */
+  readonly folder: Pick<VerifierCode, "developmentOnly" | "forgeable" | "system"> | undefined
+  /** Undefined without a folder, or if its creation is needed and was not found. */
+  readonly matches: boolean | undefined
+  /** Whether it accepts a proof of zeros. A refusal shows nothing. */
+  readonly acceptsJunk: boolean
+}
+
+/** The key folder whose verifier a transaction with this data creates. */
+export const folderOf = (
+  { build, built }: Pick<Reader, "build" | "built">,
+  keys: Hex | undefined,
+  data: Hex
+): VerifierCode | undefined => {
+  // A verifier of two contracts gets the first one as its last argument, and its keys are the hash of that one's code.
+  const inner = toAddress(`0x${data.slice(2).slice(-40).padStart(40, "0")}`)
+  return built.find((each) => each.verifyingKeys === keys && each.contracts.at(-1)!.data(build, inner) === data)
+}
+
+/** Runs a folder's creation code. Immutable values may differ from those on L1, but the size of the code cannot. */
+const hasOtherSize = async ({ build, client }: Reader, folder: VerifierCode, address: Address): Promise<boolean> => {
+  const created = await client.call({ data: folder.contracts.at(-1)!.data(build, address) }).catch(() => undefined)
+  return created?.data !== undefined && created.data.length !== (await client.getCode({ address }))?.length
+}
+
+/** @param data that of the transaction which created the verifier, if it was found */
+export const readVerifierOrigin = async (
+  reader: Reader,
+  address: Address,
+  data: Hex | undefined
+): Promise<VerifierOrigin> => {
+  const { built, client, registry } = reader
+  const leaf = { blockHash: pad("0x02"), prover: address, proverFees: 0n, proverGas: 0n }
+  const junk = [address, pad("0x01"), [leaf], [], [], pad("0x00")] as const
+  const acceptsJunk = await client.readContract({ address, abi, functionName: "verify", args: junk }).catch(() => false)
+  const origin = { address, acceptsJunk }
+  const keys = (await readOrNull(client, { registry, block: "latest" }, [keysGetter(address)]))[0] ?? undefined
+  const candidates = built.filter(({ verifyingKeys }) => verifyingKeys === keys)
+  if (candidates.length === 0) return { ...origin, folder: undefined, matches: undefined }
+  if (data !== undefined) {
+    const folder = folderOf(reader, keys, data)
+    return { ...origin, folder: folder ?? candidates[0], matches: folder !== undefined }
+  }
+  const differing = await Promise.all(candidates.map((folder) => hasOtherSize(reader, folder, address)))
+  return { ...origin, folder: candidates[0], matches: differing.includes(false) ? undefined : false }
+}
