@@ -65,7 +65,7 @@ const expectTrusted = Effect.fnUntraced(function*({ at, l1 }) {
 })
 
 describe("format 3", () => {
-  for (const name of ["sequencer", "validator", "terms", "governed", "cut", "led", "booked"]) {
+  for (const name of ["sequencer", "validator", "terms", "governed", "cut", "led", "booked", "pending"]) {
     stored(`the rollup "${name}" passes the check of its deployment`, restoreRollup(3, name, "then"), function*(stage) {
       yield* expectTrusted(stage)
     })

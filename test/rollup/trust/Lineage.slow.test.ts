@@ -74,14 +74,13 @@ const governed = (name, test, fields = {}) => {
   deployed(name, { governor: account.address, ...fields }, async (its) => test({ ...its, ...await toolsOf(its) }))
 }
 
-governed("a predecessor that the file hides fails the check, and reviews name it", async (its) => {
+governed("a predecessor that the file hides fails the check, and a review names it", async (its) => {
   const { create, expectCheck, install, join, propose, redeploy } = its
   const hidden = await create(foreign)
   await redeploy((data) => data.replace(join.stateUpdate.slice(2).toLowerCase(), hidden.slice(2)))
   await install(join.stateUpdate)
   await expectCheck(2, "the upgrades", `^missing: .*hides its predecessor ${hidden}`)
   expect(await propose("upgrade.json", "upgrade")).toMatch(new RegExp(`WARNING: .*hides its predecessor ${hidden}`))
-  expect(await propose("end.json", "wind-down", "--to", team)).toContain(`WARNING: bridges go on believing ${hidden}`)
 })
 
 governed("a foreign successor gets a warning from its naming until a resumption disowns it", async (its) => {
@@ -114,6 +113,7 @@ governed("a successor with lignum's code and another creation fails, also withou
   await install(await successor())
   const fault = `^missing: StateUpdate .${forged}. was created by other code`
   await expectCheck(2, "their creation", fault)
+  expect(await its.propose("end.json", "wind-down", "--to", team)).toContain(`WARNING: StateUpdate (${forged})`)
   // anvil keeps the states of 256 blocks.
   await chain.mine({ blocks: 300 })
   await expectCheck(2, "their creation", fault)
