@@ -62,14 +62,33 @@ export const fullUpdate = (facts: RefundFacts, { id, system, verifierGas }: Veri
   }
 }
 
-export const findGap = Effect.fnUntraced(function*(facts: RefundFacts, trial: Trial): Effect.fn.Return<Gap | undefined> {
-  for (const verifier of facts.verifiers) {
+export interface FoundGap extends Gap {
+  readonly verifier: Verifier
+}
+
+/**
+ * @param before the gap that the last check of the same contracts found. Only evidence ends it: a trial may time out,
+ * and receipts run out when provers stop
+ */
+export const findGap = Effect.fnUntraced(function*(
+  facts: RefundFacts,
+  trial: Trial,
+  before?: FoundGap
+): Effect.fn.Return<FoundGap | undefined> {
+  for (const stated of facts.verifiers) {
+    const open = before?.verifier.id === stated.id ? before : undefined
+    // `rollup.json` may be unreadable while the team edits it.
+    const verifier = open === undefined || isKnown(stated) ? stated : open.verifier
     const receipt = areReceiptsShort(facts) ? facts.receipts.findLast((each) => each.verifier === verifier.id) : undefined
-    if (receipt === undefined && !isShort(fullUpdate(facts, verifier))) continue
-    const gap = fullUpdate(facts, verifier, yield* trial(facts, verifier))
-    if (isShort(gap)) return gap
+    if (open === undefined && receipt === undefined && !isShort(fullUpdate(facts, verifier))) continue
+    const measured = yield* trial(facts, verifier)
+    if (measured === undefined && open?.evidence === "trial") return open
+    const gap = fullUpdate(facts, verifier, measured)
+    if (isShort(gap)) return { ...gap, verifier }
+    if (isKnown(verifier)) continue
     // No trial can refute these receipts, so the gap is reported as unconfirmed.
-    if (receipt !== undefined && !isKnown(verifier)) return { evidence: "receipts", gas: receipt.gas, refund: receipt.refund }
+    if (receipt !== undefined) return { ...receipt, evidence: "receipts", verifier }
+    if (open?.evidence === "receipts" && facts.receipts.every(isShort)) return open
   }
   return undefined
 })

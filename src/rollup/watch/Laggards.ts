@@ -14,12 +14,15 @@ const ask = Effect.fnUntraced(
     const condition: Condition = { _tag: "ValidatorBehind", validator: new URL(url).host, lag }
     return alarms.some(({ code }) => code === "BatchesLate") ? [condition] : []
   },
-  Effect.timeout("5 seconds"),
-  Effect.orElseSucceed(() => [])
+  Effect.timeout("5 seconds")
 )
 
-/** A validator that does not answer is for `lignum post` to report. */
+/** An overloaded validator may not answer in time. It then stays as it was `before`, and `lignum post` reports its silence. */
 export const findLaggards = (
-  urls: ReadonlyArray<string>
-): Effect.Effect<ReadonlyArray<Condition>, never, HttpClient.HttpClient> =>
-  Effect.map(Effect.forEach(urls, (url) => ask(url), { concurrency: "unbounded" }), (found) => found.flat())
+  urls: ReadonlyArray<string>,
+  before: ReadonlyArray<Condition> = []
+): Effect.Effect<ReadonlyArray<Condition>, never, HttpClient.HttpClient> => {
+  const known = (url: string) => before.filter((each) => each._tag === "ValidatorBehind" && each.validator === new URL(url).host)
+  const asking = urls.map((url) => Effect.orElseSucceed(ask(url), () => known(url).slice(0, 1)))
+  return Effect.map(Effect.all(asking, { concurrency: "unbounded" }), (found) => found.flat())
+}

@@ -8,8 +8,8 @@ import type { PublicClient } from "viem"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { buildContracts } from "../../chains/l1/contracts/ContractBuild.ts"
 import { readRefundFacts, type StatedVerifier } from "../../chains/l1/RefundGap.ts"
-import type { Condition } from "../../domain/Condition.ts"
-import { findGap, type Trial } from "../../domain/fees/RefundCover.ts"
+import type { L1Fork } from "../../domain/fees/ForkGas.ts"
+import { findGap, type FoundGap, type Trial } from "../../domain/fees/RefundCover.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
@@ -43,26 +43,29 @@ const trialOn = ({ join: { chainId, rollup: { parameters } }, url }: Watched): T
     Effect.provide(NodeServices.layer)
   )
 
-type Finding = Effect.Effect<Condition | undefined, Error>
+export type LowRefund = FoundGap & { readonly fork: L1Fork }
 
-export const findLowRefund = (watched: Watched): Finding =>
+type Finding = Effect.Effect<LowRefund | undefined, Error>
+
+export const findLowRefund = (watched: Watched, before?: LowRefund): Finding =>
   Effect.gen(function*() {
     const { client, config, join } = watched
     const stated = config === undefined ? [] : yield* readStated(config)
     const facts = yield* readRefundFacts({ client, deployment: join, stated, checkpointInterval: join.rollup.checkpointInterval })
     if (facts === undefined) return undefined
-    const gap = yield* findGap(facts, trialOn(watched))
-    return gap && { _tag: "RefundTooLow", fork: facts.fork, ...gap } as const
+    const gap = yield* findGap(facts, trialOn(watched), before)
+    return gap && { fork: facts.fork, ...gap }
   })
 
 /** A check takes many requests, and its remedy takes days. So it runs rarely, and at once after an upgrade. */
 export class RefundWatch {
-  readonly #find: Finding
+  readonly #find: (before?: LowRefund) => Finding
   readonly #alarms: Alarms["Service"]
   readonly #pause: number
   #last: { readonly stateUpdate: Address; readonly dueAt: number } | undefined
+  #found: LowRefund | undefined
 
-  constructor(find: Finding, alarms: Alarms["Service"], pause: Duration.Duration) {
+  constructor(find: (before?: LowRefund) => Finding, alarms: Alarms["Service"], pause: Duration.Duration) {
     this.#find = find
     this.#alarms = alarms
     this.#pause = Duration.toMillis(pause)
@@ -72,7 +75,11 @@ export class RefundWatch {
   readonly check = Effect.fnUntraced(function*(this: RefundWatch, stateUpdate: Address): Effect.fn.Return<void> {
     const now = yield* uptime
     if (this.#last?.stateUpdate === stateUpdate && now < this.#last.dueAt) return
-    const isChecked = yield* Effect.isSuccess(Effect.flatMap(this.#find, (found) => this.#alarms.observe("the refund", found)))
+    if (this.#last?.stateUpdate !== stateUpdate) this.#found = undefined
+    const isChecked = yield* Effect.isSuccess(Effect.flatMap(this.#find(this.#found), (found) => {
+      this.#found = found
+      return this.#alarms.observe("the refund", found && { _tag: "RefundTooLow", ...Struct.omit(found, ["verifier"]) })
+    }))
     this.#last = { stateUpdate, dueAt: now + (isChecked ? this.#pause : this.#pause / 6) }
   })
 }

@@ -27,7 +27,7 @@ import { type AskReport, Informants } from "./Informants.ts"
 import { findLaggards } from "./Laggards.ts"
 import { findOverdue } from "./Overdue.ts"
 import { Reader } from "./Reader.ts"
-import { findLowRefund, RefundWatch } from "./RefundWatch.ts"
+import { findLowRefund, type LowRefund, RefundWatch } from "./RefundWatch.ts"
 import { findStalledFinality, findStuckNodes, withForkedQuorum, withStallCauses } from "./Standstill.ts"
 import type { Program, Status, Summary, ValidatorState } from "./Status.ts"
 import { type Reading, summarize } from "./Summary.ts"
@@ -96,6 +96,7 @@ export class Watcher {
     rollup: null
   }
   #raised: ReadonlyArray<Condition["_tag"]> = []
+  #laggards: ReadonlyArray<Condition> = []
   #stateUpdate: Address | undefined
   #settled: { readonly hash: string; readonly height: number | null } | undefined
 
@@ -175,8 +176,8 @@ export class Watcher {
   readonly askValidators: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     const { validators } = this.#join
     if (this.#options.program === "validator" || validators === undefined) return
-    const laggards = yield* this.#withHttp(findLaggards(validators.map(({ url }) => url)))
-    yield* this.#parts.alarms.observe("the validators' pace", laggards)
+    this.#laggards = yield* this.#withHttp(findLaggards(validators.map(({ url }) => url), this.#laggards))
+    yield* this.#parts.alarms.observe("the validators' pace", this.#laggards)
   })
 
   /** Does nothing before the first `refresh`. */
@@ -209,7 +210,7 @@ export const makeWatcher = Effect.fnUntraced(function*(options: WatchOptions): E
   })
   const http = Context.get(yield* Layer.build(layerHttp), HttpClient.HttpClient)
   const alarms = yield* Alarms
-  const lowRefund = Effect.suspend(() => findLowRefund({ client, config, join: stated(), url }))
+  const lowRefund = (before?: LowRefund) => findLowRefund({ client, config, join: stated(), url }, before)
   const pause = isDevelopmentChain(join.chainId) ? Duration.seconds(30) : Duration.hours(1)
   const refund = program !== "validator" && hasFund(join.rollup.parameters) ? new RefundWatch(lowRefund, alarms, pause) : undefined
   return new Watcher(options, { reader, http, alarms, refund })

@@ -15,7 +15,7 @@ const own = { id: 1, system: { id: "sp1", merges: true, maxBlocks: 64 }, verifie
 const gasUnder = (fork, { system, verifierGas }) => knownGas(system, { ...led, verifierGas }, fork)
 
 /** `receipts` are multiples of the refund. The trial finds the gas of the fork `charged`. */
-const judge = ({ verifier = groth16, seen = verifier, sizedFor = "Osaka", fork = "Osaka", charged = fork, receipts = [] }) => {
+const judge = ({ verifier = groth16, seen = verifier, sizedFor = "Osaka", fork = "Osaka", charged = fork, receipts = [] }, before) => {
   const pace = { ...verifier.system, updateBlocks: 8, checkpointInterval: 8 }
   const rules = { ...led, refunds: [refundFor(gasUnder(sizedFor, verifier), pace)] }
   const refund = refundGas(rules, 8)
@@ -25,7 +25,7 @@ const judge = ({ verifier = groth16, seen = verifier, sizedFor = "Osaka", fork =
     trials++
     return Effect.succeed(charged === null ? undefined : gasUnder(charged, seen))
   }
-  return { gap: Effect.runSync(findGap(facts, trial)), trials }
+  return { gap: Effect.runSync(findGap(facts, trial, before)), trials }
 }
 
 const padded = [9n, 9n, 9n]
@@ -44,6 +44,22 @@ it.each([
 ])("RW-11: %s", (_, given, evidence, expectedTrials) => {
   const { gap, trials } = judge(given)
   expect([gap?.evidence, trials]).toEqual([evidence, expectedTrials])
+})
+
+const repriced = { charged: "Amsterdam", receipts: padded }
+const unstated = { verifier: own, seen: { ...own, verifierGas: undefined } }
+
+it.each([
+  ["outlasts a failed trial", repriced, { charged: null, receipts: padded }, "trial"],
+  ["outlasts its receipts", repriced, { charged: "Amsterdam" }, "trial"],
+  ["outlasts an unreadable rollup.json", { verifier: own, fork: "Amsterdam", charged: null }, { ...unstated, fork: "Amsterdam", charged: null }, "table"],
+  ["ends with a trial that refutes it", repriced, { receipts: padded }, undefined],
+  ["of an unknown verifier outlasts its receipts", { ...unstated, receipts: padded }, unstated, "receipts"],
+  ["of an unknown verifier ends with a covered update", { ...unstated, receipts: padded }, { ...unstated, receipts: [9n, 1n] }, undefined]
+])("RW-11: a gap %s", (_, first, second, evidence) => {
+  const { gap } = judge(first)
+  expect(gap).toBeDefined()
+  expect(judge(second, gap).gap).toEqual(evidence && { ...gap, evidence })
 })
 
 it("RW-11: wasted gas does not change the figures of a real gap", () => {

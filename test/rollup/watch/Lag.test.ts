@@ -120,6 +120,8 @@ it("only a validator that says so is behind", async () => {
   const urls = ["late", "well", "older"].map((name) => `http://${validator}/${name}`)
   const found = await Effect.runPromise(Effect.provide(findLaggards(urls), layerHttp))
   expect(found).toEqual([{ _tag: "ValidatorBehind", validator, lag: 5 }])
+  const again = (url) => Effect.runPromise(Effect.provide(findLaggards([url], found), layerHttp))
+  expect([await again(urls[2]), await again(urls[1])], "only an answer ends the alarm").toEqual([found, []])
 })
 
 it.for([[500_000, 500_000], [0, null]])("when its node fails, a validator with a lag of %d tells %s", ([lag, told]) =>

@@ -33,11 +33,12 @@ const isQuietSince = (look: Look, { block, reorganisations, tip }: Rollup, now: 
   now - look.at < quietInterval
 
 /** The gas of the newest update of any prover. */
-const lastUpdateGas = Effect.fnUntraced(function*({ l1, view }: Sender) {
+const lastUpdateGas = Effect.fnUntraced(function*({ l1, memory, view }: Sender) {
   const last = (yield* view.present).updates.at(-1)
   if (last === undefined) return usualUpdateGas
   const receipt = yield* Effect.orElseSucceed(l1.receipt(last.event.at.transaction), Option.none)
-  return Option.isSome(receipt) ? receipt.value.gasUsed : usualUpdateGas
+  if (Option.isSome(receipt)) memory.updateGas = receipt.value.gasUsed
+  return memory.updateGas ?? usualUpdateGas
 })
 
 const checkBalance = Effect.fnUntraced(function*(sender: Sender, { balance, market, spendings }: AccountFacts) {

@@ -55,6 +55,8 @@ export interface SenderMemory {
   account?: { readonly facts: AccountFacts; readonly blockHash: string; readonly at: number } | undefined
   /** When the balance was last compared with the cost of updates. */
   balanceCheckedAt?: number | undefined
+  /** From the last receipt that L1 gave, so that a failed request does not end `AccountLow`. */
+  updateGas?: bigint
   lastLook?: Look | undefined
   /** The newest variant, together with whether its nonce is the account's next one, used, or not reached. */
   place?: FirstSeen | undefined
