@@ -503,8 +503,8 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "A validator's node lacks blocks that the validator or L1 already has."
-          description: "Check the node's peers, and let it catch up. The validator goes on by itself. If L1 has a checkpoint of blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+          summary: "A validator's node lacks blocks that the validator or L1 already has. Or the blocks that it serves do not lead to the one that it names as final."
+          description: "Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node behind it. The validator goes on by itself. If L1 has a checkpoint of blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBatchesLate
         expr: "lignum_condition{code=\"BatchesLate\"} == 1"

@@ -45,9 +45,9 @@ export class OpChain {
   }
 
   /** The final block, and the newest one. The head shows that the chain makes blocks while its batcher is down. */
-  async heights(): Promise<{ readonly height: number; readonly head: number }> {
+  async heights(): Promise<{ readonly height: number; readonly hash: string; readonly head: number }> {
     const { finalized_l2, unsafe_l2 = finalized_l2 } = await this.#opNode(SyncStatus, "optimism_syncStatus")
-    return { height: finalized_l2.number, head: unsafe_l2.number }
+    return { height: finalized_l2.number, hash: finalized_l2.hash, head: unsafe_l2.number }
   }
 
   /** Only forecasts use it, so it is read once, and may be unknown. */

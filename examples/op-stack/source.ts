@@ -44,10 +44,10 @@ const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf:
   const asked = Schema.decodeSync(Request)(line)
   switch (asked.request) {
     case "final": {
-      const { head, height } = await chain.heights()
+      const { hash, head, height } = await chain.heights()
       // `lignum deploy` starts the rollup there, and op-evm reads the chain's settings from a block's first transaction.
       if (witnesses && height === 0) throw new Error("only the genesis is final, and op-evm must start after it. Wait for block 1")
-      return { height, head, parts: witnesses !== undefined, usage: true, tracers: true, gasLimit: await chain.gasLimit(height) }
+      return { height, hash, head, parts: witnesses !== undefined, usage: true, tracers: true, gasLimit: await chain.gasLimit(height) }
     }
     case "block":
       return chain.block(asked.height)

@@ -82,11 +82,13 @@ export const validatingConditions = {
   SourceBehind: kind({
     severity: "blocking",
     after: "15 seconds",
-    meaning: "A validator's node lacks blocks that the validator or L1 already has.",
+    meaning: "A validator's node lacks blocks that the validator or L1 already has. " +
+      "Or the blocks that it serves do not lead to the one that it names as final.",
     facts,
     message: ({ reason }) => `the chain's node is behind: ${reason}`,
     cure: () =>
-      "Check the node's peers, and let it catch up. The validator goes on by itself. If L1 has a checkpoint of " +
+      "Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node " +
+      "behind it. The validator goes on by itself. If L1 has a checkpoint of " +
       "blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
   }),
   BatchesLate: kind({

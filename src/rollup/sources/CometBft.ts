@@ -7,8 +7,10 @@ import { keccak256, sha256 } from "viem/utils"
 import { cappedGas, sumOf } from "../../domain/Amount.ts"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
+import { notFinal } from "./Finality.ts"
 import type { Call } from "./JsonRpc.ts"
-import { behind, pruned, restarted, type Source, type SourceFault } from "./Source.ts"
+import { behind, type NamedFinal, pruned, restarted, type Source, type SourceFault } from "./Source.ts"
 
 type Reading<A> = Effect.fn.Return<A, SourceFault>
 
@@ -17,7 +19,11 @@ const Time = Schema.String.check(Schema.makeFilter((text: string) => !Number.isN
 const Whole = Schema.Union([Schema.BigIntFromString, Schema.Int])
 
 const Status = Schema.Struct({
-  sync_info: Schema.Struct({ latest_block_height: Whole, earliest_block_height: Schema.optionalKey(Whole) })
+  sync_info: Schema.Struct({
+    latest_block_height: Whole,
+    latest_block_hash: Schema.optionalKey(Hash),
+    earliest_block_height: Schema.optionalKey(Whole)
+  })
 })
 const CometHeader = Schema.Struct({
   time: Time,
@@ -28,6 +34,8 @@ const CometHeader = Schema.Struct({
 type CometHeader = typeof CometHeader.Type
 const HeaderAnswer = Schema.Struct({ header: Schema.NullOr(CometHeader) })
 const CommitAnswer = Schema.Struct({ signed_header: HeaderAnswer })
+const Commit = Schema.Struct({ block_id: Schema.Struct({ hash: Hash }) })
+const SignedAnswer = Schema.Struct({ signed_header: Schema.Struct({ header: CometHeader, commit: Commit }) })
 
 /** The next header commits to each `gas_used`, so all nodes agree on it. Some leave out fields that are empty. */
 const TransactionResult = Schema.NullOr(Schema.Struct({ gas_used: Schema.optionalKey(Whole) }))
@@ -58,6 +66,25 @@ const explainMissing = Effect.fnUntraced(function*(call: Call, height: number, f
   return yield* isRestart ? restarted(earliest) : fault
 })
 
+const newestOf = Effect.fnUntraced(function*(call: Call): Reading<{ height: number; hash: string | undefined }> {
+  const { latest_block_hash: hash, latest_block_height } = (yield* call(Status, "status", {})).sync_info
+  const height = Number(latest_block_height)
+  return height < 2 ? yield* behind("the node has fewer than two blocks") : { hash, height }
+})
+
+/** The parent of the block that `status` names. A header lacks its own hash, so this reads it with its commit. */
+const finalOf = Effect.fnUntraced(function*(call: Call): Reading<NamedFinal | undefined> {
+  const newest = yield* newestOf(call)
+  if (!newest.hash) return undefined
+  const { signed_header: { commit, header } } = yield* call(SignedAnswer, "commit", { height: String(newest.height) }).pipe(
+    // A backend that is a moment late would never have the block of a new `status`.
+    retry({ what: "read the newest commit", while: ({ reason }) => /must be less than/.test(reason), pause: 500, times: 6 })
+  )
+  if (wordOf(commit.block_id.hash) !== wordOf(newest.hash)) return yield* notFinal(newest.height)
+  const height = newest.height - 1
+  return { height, anchor: { height, hash: wordOf(header.last_block_id.hash) } }
+})
+
 export const cometBftSource = (call: Call, { transactionGas = 0 }: SourceRules): Source => {
   const gasOf = Effect.fnUntraced(function*(height: number, { data_hash = "" }: CometHeader): Reading<bigint> {
     if (wordOf(data_hash) === noTransactions) return 0n
@@ -84,10 +111,8 @@ export const cometBftSource = (call: Call, { transactionGas = 0 }: SourceRules):
   })
 
   return {
-    finalHeight: Effect.gen(function*() {
-      const newest = Number((yield* call(Status, "status", {})).sync_info.latest_block_height)
-      return newest < 2 ? yield* behind("the node has fewer than two blocks") : newest - 1
-    }),
+    finalHeight: Effect.map(newestOf(call), ({ height }) => height - 1),
+    final: finalOf(call),
     header,
     block: Effect.fnUntraced(function*(height): Reading<SourceBlock> {
       const { own, ...block } = yield* header(height)

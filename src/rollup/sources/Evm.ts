@@ -10,7 +10,7 @@ import { evmPart } from "./EvmParts.ts"
 import { usageCounter } from "./EvmUsage.ts"
 import type { Call } from "./JsonRpc.ts"
 import { Overlap } from "./Overlap.ts"
-import { behind, pruned, type Source, type SourceFault } from "./Source.ts"
+import { behind, type NamedFinal, pruned, type Source, type SourceFault } from "./Source.ts"
 import { sampleTracers } from "./TracerSamples.ts"
 
 const Quantity = Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{1,64}$/i, { expected: "a hexadecimal number" }))
@@ -28,6 +28,8 @@ const EvmBlock = Schema.NullOr(Schema.Struct({
   gasLimit: Schema.optionalKey(Quantity),
   timestamp: Quantity
 }))
+
+const Hashes = Schema.NullOr(Schema.Struct({ hash: Hash, parentHash: Hash }))
 
 /** Only a prover reads the digits, and it checks them by their hashes. op-geth sends a map from those. */
 const Unordered = Schema.NullOr(Schema.Union([Schema.Array(Schema.String), Schema.Record(Schema.String, Schema.String)]))
@@ -89,8 +91,8 @@ const witnessesBy = (call: Call): NonNullable<Source["witness"]> => {
 /** What Besu, geth and older clients say in the place of null. */
 const unknownTag = /unknown block|block not found|tag not supported|invalid (argument|param)/i
 
-export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): Source => ({
-  finalHeight: Effect.gen(function*() {
+const finalOf = (call: Call, { finality = "finalized" }: SourceRules): Effect.Effect<NamedFinal, SourceFault> =>
+  Effect.gen(function*() {
     const [tag, depth] = typeof finality === "number" ? ["latest", finality] : [finality, 0]
     const block = yield* call(EvmBlock, "eth_getBlockByNumber", [tag, false]).pipe(
       Effect.catchIf(({ reason }) => unknownTag.test(reason), () => Effect.succeed(null))
@@ -99,8 +101,13 @@ export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): 
       const cure = `If the chain has no such tag, set it to "latest" or to a depth`
       return yield* behind(`the node has no block with the tag "${tag}" of \`source.finality\`. ${cure}`)
     }
-    return Math.max(Number(block.number) - depth, 0)
-  }),
+    const anchor = { height: Number(block.number), hash: wordOf(block.hash) }
+    return { height: Math.max(anchor.height - depth, 0), anchor }
+  })
+
+export const evmSource = (call: Call, rules: SourceRules): Source => ({
+  final: finalOf(call, rules),
+  finalHeight: Effect.map(finalOf(call, rules), ({ height }) => height),
 
   head: Effect.flatMap(call(EvmBlock, "eth_getBlockByNumber", ["latest", false]), (block) => {
     if (block === null) return Effect.fail(behind("the node has no newest block"))
@@ -118,6 +125,12 @@ export const evmSource = (call: Call, { finality = "finalized" }: SourceRules): 
       gas: cappedGas(BigInt(block.gasUsed)),
       timestamp: BigInt(block.timestamp)
     }
+  }),
+
+  hashes: Effect.fnUntraced(function*(height) {
+    const block = yield* call(Hashes, "eth_getBlockByNumber", [toHex(height), false])
+    if (block === null) return yield* pruned(`the node lacks block ${height}`)
+    return { height, hash: wordOf(block.hash), parentHash: wordOf(block.parentHash) }
   }),
 
   usage: usageCounter(call),

@@ -44,6 +44,14 @@ export interface Head {
   readonly timestamp?: bigint
 }
 
+export type BlockId = Pick<SourceBlock, "hash" | "height">
+
+/** The blocks up to `height` are final if they lead to the anchor. With a depth, the anchor is the chain's head. */
+export interface NamedFinal {
+  readonly height: number
+  readonly anchor: BlockId
+}
+
 export const TracerReport = Schema.Struct({
   /** How the node counts samples differently from geth. */
   mismatches: Schema.Array(Schema.String),
@@ -55,12 +63,16 @@ export type TracerReport = typeof TracerReport.Type
 export interface Source {
   /** The height of the newest final block. */
   readonly finalHeight: Effect.Effect<number, SourceFault>
+  /** The same with a hash from the same answer. Undefined if a command states none. */
+  readonly final?: Effect.Effect<NamedFinal | undefined, SourceFault>
   /** The newest block, on a chain where that may not be final yet. */
   readonly head?: Effect.Effect<Head, SourceFault>
-  /** A block that is not above the final height. */
+  /** A block that is not above the final height, or above its anchor. */
   readonly block: (height: number) => Effect.Effect<SourceBlock, SourceFault>
   /** The same without its gas, where that saves the node work. */
   readonly header?: (height: number) => Effect.Effect<Omit<SourceBlock, "gas">, SourceFault>
+  /** Only its hashes, so that a block whose other fields cannot be read does not hold up the batches before it. */
+  readonly hashes?: (height: number) => Effect.Effect<BlockId & Pick<SourceBlock, "parentHash">, SourceFault>
   /** How much of some kinds of costly work a block has (FM-1). */
   readonly usage?: (block: SourceBlock, counters: ReadonlyArray<string>) => Effect.Effect<Usage, SourceFault>
   /** Tries the tracers behind `usage`. Undefined if the source has none to try. */

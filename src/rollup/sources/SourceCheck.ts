@@ -7,6 +7,7 @@ import { toHex } from "viem/utils"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
+import { finalBlock } from "./Finality.ts"
 import { clientOf, haltsOnWitness } from "./EvmClient.ts"
 import { evmPart } from "./EvmParts.ts"
 import type { Call } from "./JsonRpc.ts"
@@ -197,7 +198,7 @@ export const examineSource = Effect.fnUntraced(function*(
   expected: Expectation
 ): Effect.fn.Return<ReadonlyArray<SourceFinding>> {
   const subject = "final block"
-  const asked = yield* Effect.result(Effect.flatMap(source.finalHeight, source.block))
+  const asked = yield* Effect.result(Effect.flatMap(source.finalHeight, (height) => finalBlock(source, height)))
   if (Result.isFailure(asked)) return [{ subject, ...fault(asked.failure.reason, otherNode) }]
   const final = asked.success
   const { schedule } = expected

@@ -7,6 +7,7 @@ import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { agreeOnInbox, Height, SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
 import { field } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeDocument, type Document, readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { finalBlock } from "./Finality.ts"
 import { openSource } from "./openSource.ts"
 import { behind } from "./Source.ts"
 import { faultOfEvmSchedule } from "./CallCounter.ts"
@@ -87,7 +88,7 @@ const askForStart = (section: SourceSection, node: string) =>
     const final = yield* source.finalHeight
     const { height = final } = section
     if (height > final) return yield* behind(`\`source.height\` is ${height}, and the newest final block is ${final}`)
-    const start = yield* source.block(height)
+    const start = yield* finalBlock(source, height)
     const tomorrow = (yield* Clock.currentTimeMillis) / 1_000 + 86_400
     if (start.timestamp <= tomorrow) return start
     const reason = `block ${height} has the timestamp ${start.timestamp}, and batches would wait until L1 reaches that time. ` +

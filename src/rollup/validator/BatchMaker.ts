@@ -17,8 +17,9 @@ import { firstDifference, rulesAt } from "../../domain/source/Terms.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
+import { Finality, notFinal } from "../sources/Finality.ts"
 import { metered } from "../sources/Metered.ts"
-import { behind, forked, isGone, type Source, type SourceFault } from "../sources/Source.ts"
+import { behind, type BlockId, forked, isGone, type Source, type SourceFault } from "../sources/Source.ts"
 import type { KnownTerms } from "../terms/KnownTerms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { BlockReader } from "./BlockReader.ts"
@@ -68,15 +69,19 @@ const see = (condition: Condition): Effect.Effect<void> => {
 const isOver = (...codes: ReadonlyArray<ConditionCode>): Effect.Effect<void> =>
   Effect.forEach(codes, (code) => observeIfWatched(`batches: ${code}`, undefined), { discard: true })
 
+const lastBlockOf = ({ header, height }: Batch): BlockId => ({ hash: header.transactionsRoot, height })
+
 export class BatchMaker {
   readonly #parts: MakerParts
   readonly #blocks: BlockReader
+  readonly #finality: Finality
   readonly #ledger: LedgerReader
   #state: Making.Making
 
   constructor(parts: MakerParts) {
     this.#parts = parts
     this.#blocks = new BlockReader(parts.source)
+    this.#finality = new Finality(parts.source)
     this.#ledger = new LedgerReader(parts)
     this.#state = Making.startMaking(parts.store.standing.newest)
   }
@@ -101,15 +106,24 @@ export class BatchMaker {
     return this.#state.agreement._tag === "InStep" && this.#state.generation === generation
   }
 
-  /** Fails unless the node has a batch's blocks at this moment. The newest batch stands for one that it cannot know. */
+  /**
+   * Fails unless the node has a batch's blocks at this moment, and they lead to a block that it has named as final.
+   * The newest batch descends from the others, so it stands for one that the node cannot know, or that is far back.
+   */
   readonly confirm = Effect.fnUntraced(function*(this: BatchMaker, batch: Batch): Doing<void, SourceFault> {
     const { source, store } = this.#parts
+    const { newest } = store.standing
     const final = yield* source.finalHeight
     const isBeforeRestart = batch.header.number < restartedAt(store.standing)
     const own = isBeforeRestart ? "no longer" : yield* compareWithNode(source, final, batch)
-    const verdict = own === "no longer" ? yield* compareWithNode(source, final, store.standing.newest) : own
+    const verdict = own === "no longer" ? yield* compareWithNode(source, final, newest) : own
     if (verdict === "other") return yield* forked(`its node has another block ${batch.height}`)
     if (verdict !== "same") return yield* behind(`its node lacks block ${batch.height}`)
+    const leads = own === "same" ? yield* this.#finality.leadsToAnchor(lastBlockOf(batch)) : undefined
+    if (leads === true) return
+    const link = leads ?? (yield* this.#finality.link(lastBlockOf(batch.isCut && own === "same" ? batch : newest)))
+    if (link === "linking") return yield* behind("it is still reading the headers up to its node's final block")
+    if (link !== "final") return yield* notFinal(batch.height)
   })
 
   /** Provers get nothing to prove of a dropped batch. It may be valid, and no revert takes a settled batch back. */
@@ -178,7 +192,7 @@ export class BatchMaker {
       case "Read":
         return this.#read(step)
       case "Behind":
-        return Effect.fail(behind(step.reason))
+        return this.#behind(step, facts)
       case "Wait":
         return this.#wait(facts)
     }
@@ -244,6 +258,7 @@ export class BatchMaker {
     const rules = this.#rulesAfter(anchor.number)
     const block = inSeconds(yield* metered(source, rules.schedule).block(height))
     yield* isOver("SourceDown")
+    if (!(yield* this.#isLinked(block))) return
     const multiplier = yield* signal.multiplierAt(block.timestamp)
     if (!isNew) return yield* this.#keep(restartBatch(rules, anchor, block, multiplier))
     const rollup = yield* follower.present
@@ -290,8 +305,26 @@ export class BatchMaker {
   })
 
   readonly #close = Effect.fnUntraced(function*(this: BatchMaker, { open, parent }: StepOf<"Close">): Doing {
+    if (!(yield* this.#isLinked(open.last))) return
     const multiplier = yield* this.#parts.signal.multiplier(parent.header, open.last.timestamp)
     yield* this.#keep(closeBatch(this.#rulesAfter(parent.header.number), parent, open, multiplier))
+  })
+
+  /** False while headers are left to read. The same step then comes again, after any that are more urgent. */
+  readonly #isLinked = Effect.fnUntraced(function*(this: BatchMaker, block: BlockId): Doing<boolean> {
+    const link = yield* this.#finality.link(block)
+    yield* isOver("SourceDown")
+    if (link !== "other") return link === "final"
+    const { work } = this.#state
+    if (work._tag !== "Restarting") this.#state = Making.goOnFrom(this.#state, work.parent)
+    return yield* notFinal(block.height)
+  })
+
+  /** With a depth, a reorg to a shorter chain lowers the final height, although it replaces no final block. */
+  readonly #behind = Effect.fnUntraced(function*(this: BatchMaker, { reason }: StepOf<"Behind">, facts: Making.Facts): Doing {
+    const { newest } = facts.standing
+    const isHarmless = newest.header.number >= facts.head && (yield* this.#finality.leadsToAnchor(lastBlockOf(newest)))
+    yield* isHarmless ? this.#wait(facts) : behind(reason)
   })
 
   readonly #wait = Effect.fnUntraced(function*(this: BatchMaker, { head, standing }: Making.Facts): Doing {

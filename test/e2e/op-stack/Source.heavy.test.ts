@@ -25,6 +25,7 @@ test("states the chain's head beside its final block", function*() {
   const source = yield* sourceAt((yield* startStandInNodes({ posted: 1 })).urls)
   const final = yield* source.finalHeight
   assert.deepStrictEqual(yield* source.head, { height: final + 7 })
+  assert.deepStrictEqual((yield* source.final).anchor, { height: final, hash: (yield* source.block(final)).hash })
 })
 
 test("has the witness of a block that reads 11,000 full contracts, which differ only at their ends", function*() {

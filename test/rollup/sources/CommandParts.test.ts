@@ -54,3 +54,10 @@ live("a head that is no block number gets one warning", function*() {
     assert.lengthOf(said.filter((line) => line.includes("`head` that is no block number")), count)
   }
 })
+
+live("a program may name its final block by hash, and an older one may mean something else by that field", function*() {
+  const anchor = { height: 1, hash }
+  for (const [stated, wanted] of [[hash, anchor], [`0x${hash.slice(2).toUpperCase()}`, anchor], [undefined], ["sha256"], [7]]) {
+    assert.deepStrictEqual((yield* (yield* sourceWith({ height: 1, hash: stated }, "exit")).final)?.anchor, wanted)
+  }
+})

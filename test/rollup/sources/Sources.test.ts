@@ -104,3 +104,13 @@ it("JSON that is too long for a string is read in pieces", () => {
   for (const indent of [0, 1]) assert.deepStrictEqual(parseLargeJson(Buffer.from(JSON.stringify(value, null, indent)), 8), value)
   assert.throws(() => parseLargeJson(Buffer.from("[1, [2, 3], \"4]"), 8), "has no end")
 })
+
+test("cometbft anchors its blocks in the hash that `status` names", function*() {
+  const status = () => ({ sync_info: { latest_block_height: "20", latest_block_hash: "CD" } })
+  const late = [new Error("height 20 must be less than or equal to the current blockchain height 19")]
+  const serving = (hash) => {
+    return open(cometBftSource, { status, commit: () => late.pop() ?? { signed_header: { ...header(), commit: { block_id: { hash } } } } })
+  }
+  assert.deepStrictEqual(yield* (yield* serving("CD")).final, { height: 19, anchor: { height: 19, hash: toHex32(0xabn) } })
+  assert.strictEqual((yield* Effect.flip((yield* serving("EF")).final)).code, "SourceBehind")
+})

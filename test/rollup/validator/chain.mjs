@@ -10,7 +10,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   if (exit) process.exit(exit)
   if (request === "witness") writeFileSync(output, `blocks ${from} to ${to}`)
   const answers = {
-    final: () => ({ height: final, ...usage && { usage: true, gasLimit: 30_000_000 } }),
+    final: () => ({ height: final, hash: word(final), ...usage && { usage: true, gasLimit: 30_000_000 } }),
     block: () => ({ height, hash: word(height), parentHash: word(height - 1), stateRoot: word(7 * height), gas: 100, timestamp: String(6 * height) }),
     usage: () => ({ usage }),
     witness: () => ({ file: true })

@@ -37,6 +37,13 @@ export const database = Effect.suspend(() => Effect.map(Layer.build(layerSqlite(
 /** A test changes the fields of `node`. `blocks` has other fields for some heights, or null for a missing block. */
 const sourceOf = (node) => ({
   finalHeight: Effect.suspend(() => node.isDown ? down("no connection") : Effect.succeed(node.final)),
+  // `tags` has the fields of another backend, which names the final block.
+  final: Effect.suspend(() => {
+    const height = node.final + (node.depth ?? 0)
+    const { blocks, fork } = node.tags ?? node
+    const anchor = { ...blockAt(height, fork), ...blocks?.[height] }
+    return node.isDown ? down("no connection") : Effect.succeed(node.namesHash === false ? undefined : { height: node.final, anchor })
+  }),
   head: Effect.sync(() => ({ height: node.head ?? node.final })),
   block: (height) =>
     Effect.suspend(() => {
@@ -47,7 +54,7 @@ const sourceOf = (node) => ({
     Effect.suspend(() => {
       node.counted.push(height)
       return height < node.countsFrom ? pruned("no state") : Effect.succeed(node.usage ?? { KZG: height % 2 === 0 ? 3n : 0n })
-    }),
+    }).pipe((counting) => node.countsFor ? Effect.delay(counting, node.countsFor) : counting),
   witness: (blocks) => {
     const text = `${node.client} ${blocks.map(({ height }) => height)}`
     node.witnessed.push(text)

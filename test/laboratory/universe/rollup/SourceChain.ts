@@ -120,6 +120,7 @@ export class SourceChain {
     const witness = (blocks) => Buffer.from(is("badWitness") ? "a trie node is missing" : witnessOf(blocks))
     return {
       finalHeight: Effect.map(read, (blocks) => blocks.length - 1),
+      final: Effect.map(read, (blocks) => ({ height: blocks.length - 1, anchor: blocks.at(-1) })),
       block,
       usage: Effect.fnUntraced(function*({ gas }) {
         yield* read
