@@ -114,7 +114,10 @@ export class Decisions {
       stat: (path) => {
         return files.has(path) ? Effect.succeed({ type: "File", size: files.get(path).length }) : none.stat(path)
       },
-      readFile: (path) => Effect.succeed(files.get(path))
+      readFile: (path) => Effect.succeed(files.get(path)),
+      makeDirectory: () => Effect.void,
+      open: (path) => Effect.succeed({ writeAll: (bytes) => Effect.sync(() => files.set(path, Buffer.from(bytes))), sync: Effect.void }),
+      rename: (from, to) => Effect.sync(() => files.set(to, files.get(from)).delete(from))
     })
     return withPromises(withL1Client(work, this.#rollup)).pipe(
       Effect.provideService(ProviderOf, () => this.#l1),
