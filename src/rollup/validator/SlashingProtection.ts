@@ -91,7 +91,7 @@ export class SlashingProtection {
     certified: ReadonlyArray<Certified>,
     sets: ReadonlyArray<ValidatorSet>
   ): Step<void> {
-    const { signatory, sql, verify } = this.#parts
+    const { alarms, signatory, sql, verify } = this.#parts
     const { generation, tip } = rollup
     const own = sql`signatory = ${this.#name}`
     for (const set of sets) if (set.publicKeys.includes(signatory.publicKey)) this.#sets.set(set.epoch, set)
@@ -121,6 +121,10 @@ export class SlashingProtection {
       yield* sql`INSERT OR IGNORE INTO audited (signatory) VALUES (${this.#name})`
     }
     this.#audited = new Set(certified.map(({ checkpoint }) => checkpoint.id))
+    // Only now does the code cover L1's signatures, too. If it were confirmed earlier, they would open a second gap.
+    if (this.#gap === undefined) return
+    const { code, reason } = this.#gap
+    yield* alarms.observe("the signing record", { _tag: "SigningRecordIncomplete", reason, code })
   })
 
   /** Puts a checkpoint on the disk. Its signature may leave only if this succeeds. */
@@ -236,11 +240,10 @@ export class SlashingProtection {
 
   /** Stores a gap in both files, because either of them may be replaced next. */
   readonly #keepGap = Effect.fnUntraced(function*(this: SlashingProtection, gap: Gap): Step<void> {
-    const { alarms, sql, store } = this.#parts
+    const { sql, store } = this.#parts
     const { code, reason } = gap
     yield* store.putTrace(this.#name, { ...yield* store.traceOf(this.#name), gap })
     yield* sql`INSERT OR REPLACE INTO audited ${sql.insert({ signatory: this.#name, reason, code })}`
     this.#gap = gap
-    yield* alarms.observe("the signing record", { _tag: "SigningRecordIncomplete", reason, code })
   })
 }

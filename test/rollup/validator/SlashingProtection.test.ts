@@ -33,6 +33,17 @@ test("without its folder, it serves the ledger, and signs only after a confirmat
   }
 })
 
+test("one confirmation is enough, even if the operator is quicker than L1's provider", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  validator.record = undefined
+  yield* validator.start({ widestRange: 0 })
+  assert.notInclude(yield* validator.codes(), "SigningRecordIncomplete")
+  yield* validator.start()
+  yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
+  assert.deepStrictEqual(yield* validator.codes(), [])
+})
+
 test("notices a folder from a backup", function*(world, validator) {
   yield* world.after(5, { final: 6 })
   for (const number of [2, 4]) yield* world.post(number)
