@@ -7,6 +7,7 @@ import type { ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBu
 import { readOne, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
 import type { BlockRef } from "../../domain/Block.ts"
 import { doubtsOf } from "../trust/Doubts.ts"
 import { readLineage } from "../trust/Lineage.ts"
@@ -55,8 +56,10 @@ const findNewestOpen = Effect.fnUntraced(function*(review: Review): Effect.fn.Re
 const describeNewestOpen = (review: Review): Effect.Effect<string> =>
   Effect.match(Effect.timeout(findNewestOpen(review), "1 minute"), {
     onFailure: () => "WARNING: L1's provider does not show whether bridges can open any block. Try another one.",
-    onSuccess: (newest) =>
-      newest === undefined
+    onSuccess: (newest) => {
+      const { one } = unitOf(review.deployment.source !== undefined)
+      return newest === undefined
         ? "WARNING: BRIDGES CAN OPEN NO BLOCK at present. Unless a checkpoint settles first, no user can withdraw."
-        : `At present, the newest block that bridges can open is block ${newest.number}.`
+        : `At present, the newest ${one} that bridges can open is ${one} ${newest.number}.`
+    }
   })

@@ -11,7 +11,8 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import { headerAt } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
-import type { Header } from "../../domain/Block.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
+import { type Header, noInbox } from "../../domain/Block.ts"
 import type { Checkpoint, ProverTotals } from "../../domain/Checkpoint.ts"
 import { exactEther } from "../../domain/Ether.ts"
 import { explainDifferences } from "../../domain/source/Standing.ts"
@@ -20,7 +21,7 @@ import { type DecisionRefused, refuse } from "./Proposal.ts"
 import { countOf } from "../../domain/CountText.ts"
 
 /** The servers that the reader's own `join.json` names. */
-export type Servers = Partial<Pick<JoinFile, "ledger" | "validators">>
+export type Servers = Partial<Pick<JoinFile, "ledger" | "source" | "validators">>
 
 /** Says why a header is not that of a checkpoint, in words that follow "the header". */
 export const headerFault = (checkpoint: Checkpoint, header: Header): string | undefined => {
@@ -64,14 +65,14 @@ export const findHeader = Effect.fnUntraced(function*(
   const fault = header && headerFault(checkpoint, header)
   if (fault === undefined) return header
   return yield* refuse(
-    `the checkpoint of block ${checkpoint.number} does not fit the header ` +
+    `the checkpoint of ${unitOf(servers.source !== undefined).one} ${checkpoint.number} does not fit the header ` +
       `${given === undefined ? "in the ledger" : "in the proposal"}. The header ${fault}. Approve no successor that ` +
       "resumes there. Propose a later checkpoint with --resume-at, once your own validators have certified one" +
       (given === undefined ? "" : ". If the proposal may have been edited, first ask its proposer for the original")
   )
 })
 
-export const describeHeader = (checkpoint: Checkpoint, header: Header | undefined): ReadonlyArray<string> =>
+const describeBlock = (checkpoint: Checkpoint, header: Header | undefined): ReadonlyArray<string> =>
   header === undefined
     ? [
       `  block hash ${checkpoint.blockHash}`,
@@ -85,6 +86,42 @@ export const describeHeader = (checkpoint: Checkpoint, header: Header | undefine
       `  transactions root ${header.transactionsRoot}`,
       `  inbox ${header.inbox}`
     ]
+
+/** An L2 node knows neither a batch's number nor its hash. The height needs no trust, because the signer looks it up. */
+const describeBatch = Effect.fnUntraced(function*(
+  { source, validators = [] }: Servers,
+  { blockHash, number }: Checkpoint,
+  header: Header | undefined
+): Effect.fn.Return<ReadonlyArray<string>> {
+  if (header === undefined) {
+    return [
+      `  batch hash ${blockHash}`,
+      "WARNING: THE STATE OF THAT BATCH IS UNKNOWN, because neither the proposal nor a validator in join.json has its " +
+      "header. No L2 node can confirm that hash. Do not approve before a validator answers."
+    ]
+  }
+  const { inbox, stateRoot, transactionsRoot: hash } = header
+  const asking = Effect.forEach(validators, ({ url }) => askBatch(url, number), { concurrency: "unbounded" })
+  const heights = new Set((yield* overHttp(asking)).flatMap((batch) => batch?.header.hash === blockHash ? [batch.height] : []))
+  const [height] = heights.size === 1 ? heights : []
+  const commands = [hash, height ?? "NUMBER"].map((block) => `  \`cast block ${block} --rpc-url "$L2"\``)
+  return [
+    "That batch ends with this block. Approve only if it is final at your own L2 node, with these values:",
+    `  L2 block number ${height ?? "unknown, so look it up by the hash"}`,
+    `  L2 block hash ${hash}`,
+    `  L2 state root ${stateRoot}${source?.kind === "cometbft" ? " (the app_hash of the next block)" : ""}`,
+    `  inbox ${source?.inbox || inbox !== noInbox ? inbox : "none"}`,
+    ...!source?.inbox && inbox !== noInbox ? ["WARNING: this rollup's batches have no inbox, so that one is forged."] : [],
+    ...source?.kind === "evm" ? ["A node also knows dropped blocks by their hash, so ask it in both ways:", ...commands] : []
+  ]
+})
+
+export const describeHeader = (
+  servers: Servers,
+  checkpoint: Checkpoint,
+  header: Header | undefined
+): Effect.Effect<ReadonlyArray<string>> =>
+  servers.source === undefined ? Effect.succeed(describeBlock(checkpoint, header)) : describeBatch(servers, checkpoint, header)
 
 const totalsText = ({ fees, gas }: ProverTotals): string => `${exactEther(fees)} of prover fees and ${gas} prover gas`
 
@@ -121,6 +158,6 @@ export const describeValidators = Effect.fnUntraced(function*(
     const warning = `WARNING: the validator at ${host} has another batch: ${explainDifferences(differences, "there")}.`
     return differences.length === 0 ? [] : [warning]
   })
-  const count = `Of the ${countOf(validators.length, "validator")} in join.json, ${same} confirmed this block and these totals.`
+  const count = `Of the ${countOf(validators.length, "validator")} in join.json, ${same} confirmed this batch and these totals.`
   return [count, ...warnings]
 })

@@ -17,6 +17,7 @@ import type { L1Client } from "../../chains/l1/L1Client.ts"
 import { readOne, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { Checkpoint } from "../../domain/Checkpoint.ts"
 import { earlierCreation } from "../../chains/l1/contracts/EarlierRevisions.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
 import { hasFund, refundFigures } from "../../domain/contracts/MarketRules.ts"
 import { designations } from "../../domain/contracts/ProtocolParameters.ts"
 import { ether, exactEther } from "../../domain/Ether.ts"
@@ -200,15 +201,16 @@ const describeResume = Effect.fnUntraced(function*(
       client.readContract({ ...registry, abi: checkpointRegistryAbi, functionName: "isLive", args: [start.id] }),
       verifiersIn(client, address)
     ]))
+  const { one } = unitOf(deployment.source !== undefined)
   if (tip.number > start.number || !isLive) {
-    const why = isLive ? `L1 has settled block ${tip.number} already` : "L1 has reverted that checkpoint"
-    return yield* refuse(`the successor resumes at block ${start.number}, and ${why}. Propose a later --resume-at`)
+    const why = isLive ? `L1 has settled ${one} ${tip.number} already` : "L1 has reverted that checkpoint"
+    return yield* refuse(`the successor resumes at ${one} ${start.number}, and ${why}. Propose a later --resume-at`)
   }
-  const atRisk = "A verifier is still on. If an update passes that block, or a revert drops it, the successor cannot become active."
+  const atRisk = `A verifier is still on. If an update passes that ${one}, or a revert drops it, the successor cannot become active.`
   return [
-    `WARNING: it SKIPS PROOFS. It leaves the last settled block, ${tip.number}, and takes the checkpoint of ` +
-    `block ${start.number} as true:`,
-    ...describeHeader(start, yield* findHeader(deployment, start, subject.header)),
+    `WARNING: it SKIPS PROOFS. It leaves the last settled ${one}, ${tip.number}, and takes the checkpoint of ` +
+    `${one} ${start.number} as true:`,
+    ...yield* describeHeader(deployment, start, yield* findHeader(deployment, start, subject.header)),
     ...describeTotals(start, { fees, gas }),
     ...yield* describeValidators(deployment, start),
     disownsBlocks,

@@ -9,6 +9,7 @@ import { readOne, registryGetters, stateUpdateGetters } from "../../chains/l1/co
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { askBatch } from "../posting/BatchCheck.ts"
 import { askOffers } from "../validator/PeerOffers.ts"
@@ -56,7 +57,8 @@ export const unsettledBlocks = Effect.fnUntraced(function*(
     : join.ledger === undefined
     ? null
     : yield* askLedger(join.ledger.url, tip)
-  const found = told ?? (head > tip ? `L1 has a checkpoint of block ${head}, and has settled only up to ${tip}` : told)
+  const { one } = unitOf(join.source !== undefined)
+  const found = told ?? (head > tip ? `L1 has a checkpoint of ${one} ${head}, and has settled only up to ${tip}` : told)
   if (found === undefined) return undefined
   return `${found ?? "no server of the rollup answers, so it is unknown whether its last blocks are settled"}. ` +
     "No block settles after the wind-down, so users can never withdraw what later blocks give them. " +

@@ -89,7 +89,10 @@ deployed("RW-9: the review of a recovery names false totals and debts, and a pos
   assert.isTrue(await its.settle(1, undefined, 1, { ...leafOf(fork[1]), proverFees: 1_000n * ether }))
   await certify(fieldsOf(real[2]))
   await certify(fieldsOf(real[3], { totalProverFees: 1_500n * ether }))
-  assert.match(await review("2"), /already settled 999.99\d+ ETH[^]*1 confirmed this block/)
+  const shown = await review("2")
+  const { stateRoot, transactionsRoot: hash } = real[2].header
+  assert.match(shown, new RegExp(`of batch 2 as true[^]*L2 block number 2\\s+L2 block hash ${hash}\\s+L2 state root ${stateRoot}`))
+  assert.match(shown, /already settled 999.99\d+ ETH[^]*1 confirmed this batch/)
   assert.match(
     await review("3"),
     /skips 500 ETH[^]*0 confirmed[^]*totalProverFees is 15\d{20} on L1 and 21000 there[^]*OWES 1000 ETH[^]*acceptedDebt/
