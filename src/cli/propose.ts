@@ -141,7 +141,7 @@ const upgrade = Command.make(
   {
     ...rollupFlags,
     ...output,
-    resumeAt: blockFlag("resume-at", "Skip the proofs up to the first checkpoint from this block on"),
+    resumeAt: blockFlag("resume-at", "Skip the proofs up to the first checkpoint from this batch or block on"),
     successor: typedFlag("successor", Address).pipe(
       Flag.withDescription("Name this contract, and deploy nothing"),
       Flag.withDefault(undefined)

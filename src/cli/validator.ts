@@ -64,6 +64,10 @@ const run = Command.make(
       Flag.withDescription("Folder for batches and the record of signatures (default: validator-data)"),
       Flag.withDefault("validator-data")
     ),
+    importFrom: Flag.String("import-from").pipe(
+      Flag.withDescription("Old data folder whose batches to take, as far as L1 and the L2 confirm them"),
+      Flag.withDefault(undefined)
+    ),
     confirmRecord: Flag.String("confirm-record").pipe(
       Flag.withDescription("Sign again after signed.db was lost or restored; the alarm names the code"),
       Flag.withDefault(undefined)

@@ -47,7 +47,7 @@ describe("lignum status", () => {
   it("first says whether the node is well, or what its operator must do", () => {
     assert.match(textOf(startingState, 1_000, 120), /^○ starting +prover 0x/)
     assert.match(textOf({ ...state, node: { ...state.node, alarms: [] } }, 100_000, 120), /^● all is well/)
-    assert.match(textOf(state, 100_000, 120), /^▲ running, with one warning.*\nwarning +the account has little left\n +Send ether\.\n/)
+    assert.match(textOf(state, 100_000, 120), /^▲ running, with one warning.*\nwarning +AccountLow: the account has little left\n +Send ether\.\n/)
   })
 
   it("names what blocks the node before its warnings, and cuts no advice", () => {
@@ -55,7 +55,7 @@ describe("lignum status", () => {
     const down = { code: "LedgerUnavailable", severity: "blocking", message: "the ledger does not answer", cure, since: 95_000 } as const
     const work = { ...state.work, running: [], idle: "no block waits" }
     const text = textOf({ ...state, work, node: { ...state.node, alarms: [...state.node.alarms, down] } }, 100_000, 120)
-    assert.match(text, /^✗ blocked by one problem.*\nblocked +the ledger does not answer\n.*\nwarning /)
+    assert.match(text, /^✗ blocked by one problem.*\nblocked +LedgerUnavailable: the ledger does not answer\n.*\nwarning /)
     assert.include(text, cure)
     assert.include(text, "no block waits, as far as the node knows without the ledger")
   })

@@ -109,8 +109,8 @@ const transferLine = (picture: Picture): string => {
 
 const alarmLines = ({ operators }: Picture): ReadonlyArray<string> =>
   operators.flatMap((operator) =>
-    withPlainTexts(liveState(operator)?.node.alarms ?? []).flatMap(({ cure, message }) => {
-      return section("alarm", [`${operator.name}: ${red(`${message}.`)} ${cure}`])
+    withPlainTexts(liveState(operator)?.node.alarms ?? []).flatMap(({ code, cure, message }) => {
+      return section("alarm", [`${operator.name}: ${red(`${code}: ${message}.`)} ${cure}`])
     })
   )
 

@@ -181,12 +181,18 @@ export const watchingConditions = {
       /** Each names a validator that cannot sign, and why. */
       faults: Schema.optionalKey(Schema.Array(Schema.String)),
       lacksQuorum: Schema.optionalKey(Schema.Boolean),
+      /** Whether too many validators have `SourceForked`. */
+      isForked: Schema.optionalKey(Schema.Boolean),
       awaitsFinality: Schema.optionalKey(Schema.Boolean)
     },
     blocks: ({ lacksQuorum = false }) => lacksQuorum,
     message: ({ age, faults = [], lacksQuorum }) =>
       [`L1 has registered no checkpoint for ${spanText(age)}${lacksQuorum ? ", and too few validators can sign" : ""}`, ...faults].join("; "),
-    cure: ({ awaitsFinality, lacksQuorum }) => {
+    cure: ({ awaitsFinality, isForked, lacksQuorum }) => {
+      if (isForked) {
+        return "If the L2 has dropped blocks, follow docs/rollup/recovery.md#the-chain-rolls-back. Otherwise the " +
+          "validators' keys may be stolen: follow docs/rollup/decisions.md#recover-from-stolen-keys at once."
+      }
       if (lacksQuorum) return "The operators of these validators must bring them back. Each validator's page says how."
       return awaitsFinality
         ? "The chain has blocks that are not final yet. Check its finality, and read the log of `lignum post`."

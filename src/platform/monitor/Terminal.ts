@@ -44,6 +44,6 @@ export const marked: Readonly<Record<Verdict["level"], (text: string) => string>
 export const alarmLines = (alarms: ReadonlyArray<ShownAlarm>): ReadonlyArray<string> =>
   gravestFirst(alarms).flatMap((alarm) =>
     isBlocking(alarm)
-      ? section("blocked", [red(alarm.message), alarm.cure])
-      : section("warning", [yellow(alarm.message), alarm.cure])
+      ? section("blocked", [red(`${alarm.code}: ${alarm.message}`), alarm.cure])
+      : section("warning", [yellow(`${alarm.code}: ${alarm.message}`), alarm.cure])
   )

@@ -8,7 +8,7 @@ import { Array, Effect, Result } from "effect"
 import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import { metered } from "../sources/Metered.ts"
-import { forked, restarted, type Source, type SourceFault } from "../sources/Source.ts"
+import { forked, restarted, type Source, SourceFault } from "../sources/Source.ts"
 
 type Last = Pick<SourceBlock, "hash" | "height">
 type Reading<A> = Effect.fn.Return<A, SourceFault>
@@ -20,6 +20,12 @@ const probes = 16
 
 export const blockIfAny = (source: Source, height: number): Effect.Effect<SourceBlock | undefined, SourceFault> =>
   Effect.catch(source.block(height), (fault) => fault.code === "SourcePruned" ? Effect.undefined : Effect.fail(fault))
+
+/** A node's error, or the decoder's, does not say which block was asked for. */
+const naming = (height: number) => (fault: SourceFault): SourceFault => {
+  if (fault.reason.includes(`block ${height}`)) return fault
+  return new SourceFault({ ...fault, reason: `at block ${height}, ${fault.reason}` })
+}
 
 export class BlockReader {
   readonly #source: Source
@@ -63,7 +69,7 @@ export class BlockReader {
     const answers = yield* Effect.forEach(heights, read, { concurrency: "unbounded" })
     this.#ahead = answers.filter(Result.isSuccess).map(({ success }) => success)
     this.#width = this.#ahead.length < heights.length ? 1 : Math.min(2 * this.#width, blocksAtOnce)
-    return yield* Effect.fromResult(answers[0])
+    return yield* Effect.mapError(Effect.fromResult(answers[0]), naming(height))
   })
 
   readonly #afterGap = Effect.fnUntraced(function*(

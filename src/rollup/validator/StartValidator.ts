@@ -31,6 +31,7 @@ import { followSettleWithin, settleWithinBeside } from "../watch/SettleWithin.ts
 import { startWatch } from "../watch/Watch.ts"
 import { signalPort } from "./FinalSignal.ts"
 import { isOlderThanGuard } from "./GuardMark.ts"
+import { openOldBatches } from "./OldBatches.ts"
 import { layerRecordFile } from "./SigningRecord.ts"
 import { keepCheckingSource } from "./SourceFitness.ts"
 import { followLag } from "./SourceLag.ts"
@@ -49,6 +50,8 @@ export interface ValidatorOptions {
   readonly l1: string
   /** The folder for batches, witnesses and the record of signatures. */
   readonly data: string
+  /** An old data folder, from which a new one takes the batches that L1 and the node confirm. */
+  readonly importFrom?: string | undefined
   /** Without a key, the validator is a mirror: it serves the ledger, and signs nothing. */
   readonly keyFile?: string | undefined
   /** The code of the alarm `SigningRecordIncomplete`, which lets the validator sign again. */
@@ -88,6 +91,7 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
         "it signs once a hand-over has put it into L1's set"
     )
   }
+  const old = options.importFrom === undefined ? undefined : yield* openOldBatches(options.importFrom, data)
   const source = yield* openSource(rules, options.source)
   yield* Effect.mapError((yield* FileSystem.FileSystem).makeDirectory(data, { recursive: true }), (error) => {
     const reason = systemFault(error)?.reason ?? "it is no folder. Name one with --data"
@@ -99,7 +103,7 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
   const hasWitnesses = (yield* Effect.orElseSucceed(witnesses.list, () => [])).length > 0
   const isExempt = source.evm !== undefined && (yield* isOlderThanGuard(data, hasWitnesses))
   const insists = options.unsafeWitnesses || isExempt
-  return { join, source: guardWitnesses(source, { insists }), batches, signing, restartAt, readTerms, witnesses }
+  return { join, source: guardWitnesses(source, { insists }), batches, old, signing, restartAt, readTerms, witnesses }
 })
 
 /** Runs a validator until the scope closes. Returns its URL. */

@@ -33,6 +33,7 @@ import { KnownTerms } from "../terms/KnownTerms.ts"
 import type { TermsReader } from "../terms/TermsFile.ts"
 import { agreedTerms, askTerms } from "../terms/ValidatorTerms.ts"
 import type { ValidatorState } from "../watch/Status.ts"
+import { importBatches } from "./BatchImport.ts"
 import { batchLedger } from "./BatchLedger.ts"
 import { BatchMaker } from "./BatchMaker.ts"
 import { BatchStore, type StoreFault } from "./BatchStore.ts"
@@ -41,6 +42,7 @@ import { CutReader } from "./CutReader.ts"
 import { FinalSignal, type SignalPort } from "./FinalSignal.ts"
 import { FinalTimes } from "./FinalTimes.ts"
 import { L1Follower } from "./L1Follower.ts"
+import type { OldBatches } from "./OldBatches.ts"
 import { OldCheckpoints } from "./OldCheckpoints.ts"
 import { PauseWatch } from "./PauseWatch.ts"
 import { copyFromPeers } from "./PeerCopy.ts"
@@ -73,6 +75,8 @@ export interface ValidatorParts {
   readonly signing?: Signing | undefined
   readonly witnesses?: WitnessFolder | undefined
   readonly restartAt?: Restart | undefined
+  /** The batches of `--import-from`. */
+  readonly old?: OldBatches | undefined
   /** The changes of terms that the operator accepts. */
   readonly readTerms?: TermsReader | undefined
   /** The URLs of L1's providers, whose keys no report may show. */
@@ -108,7 +112,7 @@ export class Validator extends Context.Service<Validator, {
 const withoutKey = Effect.fail({ message: "it runs without --key-file, and signs nothing" })
 
 const make = Effect.fnUntraced(function*(
-  { batches, join, providers = "", readTerms, restartAt: restart, running, signal, signing, source, witnesses: folder }: ValidatorParts,
+  { batches, join, old, providers = "", readTerms, restartAt: restart, running, signal, signing, source, witnesses: folder }: ValidatorParts,
   heard: Set<L1Event>
 ): Effect.fn.Return<Validator["Service"], StoreFault | LedgerMismatch, Needs | RollupView | Scope.Scope> {
   const l1 = yield* L1
@@ -177,11 +181,13 @@ const make = Effect.fnUntraced(function*(
     new WitnessStore({ source, store, maker, folder, present, usualWait, maxBlocks: pace.maxBlocks, isAlone: () => !isMirror && peers().length === 0 })
   const tip = Effect.map(present, (rollup) => rollup.tip.number)
   const reporter = new Reporter({ store, alarms, providers, times })
+  const importing = old ? importBatches({ old, l1, follower, source, store, rules: pace, terms, restart }) : Effect.void
+  const making = Effect.andThen(importing, maker.run())
   yield* superviseLoops({
     "node-follower": reporter.followNode(tip),
     "checkpoint-follower": follower.followCheckpoints(),
     "finality-follower": follower.followFinality(),
-    "batch-maker": isMirror ? Effect.andThen(learnTerms, maker.run()) : maker.run(),
+    "batch-maker": isMirror ? Effect.andThen(learnTerms, making) : making,
     ...isMirror && { "terms-follower": Effect.forever(Effect.delay(learnTerms, "30 seconds")) },
     ...signer && { "detour-finder": withHttp(signer.findDetours()) },
     ...pause && { "pause-watch": withHttp(pause.run()) },

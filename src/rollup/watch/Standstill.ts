@@ -60,15 +60,19 @@ const faultOf = ({ isSilent, name, report }: Informant): ReadonlyArray<string> =
   return alarm === undefined ? [] : [`${name} has ${excerpt(alarm.code)}: ${excerpt(alarm.message)}`]
 }
 
+const isQuorumForked = (summary: Summary, validators: ReadonlyArray<Informant>): boolean => {
+  const forked = validators.filter(({ isSilent, report }) => !isSilent && report?.alarms.some(({ code }) => code === "SourceForked"))
+  return forked.length > 0 && leavesNoQuorum(forked.length, summary)
+}
+
 /** If too many validators contradict L1, as after a theft of their keys, checkpoints have stalled although none is late yet. */
 export const withForkedQuorum = (
   conditions: ReadonlyArray<Condition>,
   summary: Summary,
   validators: ReadonlyArray<Informant>
 ): ReadonlyArray<Condition> => {
-  const forked = validators.filter(({ isSilent, report }) => !isSilent && report?.alarms.some(({ code }) => code === "SourceForked"))
   const isKnown = conditions.some(({ _tag }) => _tag === "CheckpointsStalled")
-  if (isKnown || forked.length === 0 || !leavesNoQuorum(forked.length, summary)) return conditions
+  if (isKnown || !isQuorumForked(summary, validators)) return conditions
   return [...conditions, { _tag: "CheckpointsStalled", age: summary.l1.time - summary.settling.lastCheckpointAt }]
 }
 
@@ -80,5 +84,6 @@ export const withStallCauses = (
 ): ReadonlyArray<Condition> => {
   const faults = validators.flatMap(faultOf)
   const causes = { faults, lacksQuorum: leavesNoQuorum(faults.length, summary), awaitsFinality: awaitsFinality(validators) }
-  return conditions.map((condition) => condition._tag === "CheckpointsStalled" ? { ...condition, ...causes } : condition)
+  const fork = isQuorumForked(summary, validators) && { isForked: true }
+  return conditions.map((condition) => condition._tag === "CheckpointsStalled" ? { ...condition, ...causes, ...fork } : condition)
 }

@@ -85,7 +85,7 @@ class Member {
   }
 
   /** Starts the validator, or starts it again. */
-  *start({ confirmation, logsFrom = 0, restartAt, widestRange = Infinity } = {}) {
+  *start({ confirmation, logsFrom = 0, old, restartAt, widestRange = Infinity } = {}) {
     const { client, join, signal } = this.committee
     yield* this.stop()
     const signing = this.key && { key: this.key, record: this.record ??= yield* database, confirmation }
@@ -98,7 +98,7 @@ class Member {
     const memory = Layer.succeed(RollupMemory, this.memory)
     const outside = Layer.mergeAll(provider, memory, Alarms.layer, Layer.succeed(HttpClient.HttpClient, client))
     const readTerms = Effect.suspend(() => this.termsFile instanceof Error ? Effect.fail(this.termsFile) : Effect.succeed(this.termsFile))
-    const layer = Validator.layer({ ...files, join, signal, signing, restartAt, readTerms, source: sourceOf(this.node) })
+    const layer = Validator.layer({ ...files, join, old, signal, signing, restartAt, readTerms, source: sourceOf(this.node) })
     this.scope = yield* Scope.fork(yield* Effect.scope)
     this.services = yield* Layer.buildWithScope(Layer.fresh(Layer.provideMerge(layer, outside)), this.scope)
     Object.assign(this, Context.get(this.services, Validator))

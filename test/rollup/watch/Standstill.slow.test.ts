@@ -98,6 +98,7 @@ test("watch says at once that too many validators contradict L1", function*(worl
   assert.isUndefined((yield* alarms).CheckpointsStalled)
   second.node.fork = 1
   yield* wait(45)
-  const { message, severity } = (yield* alarms).CheckpointsStalled
+  const { cure, message, severity } = (yield* alarms).CheckpointsStalled
   assert.match(`${severity}: ${message}`, /^blocking.*validator:1 has SourceForked/)
+  assert.match(cure, /#the-chain-rolls-back.*#recover-from-stolen-keys/)
 }, { size: 4 })

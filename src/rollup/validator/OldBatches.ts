@@ -1,0 +1,56 @@
+/**
+ * Reads the batches in the data folder of `--import-from`. It changes no data there, and skips what it cannot decode.
+ */
+import { Effect, Option, Schema } from "effect"
+import { existsSync, realpathSync } from "node:fs"
+import { resolve } from "node:path"
+import { DatabaseSync } from "node:sqlite"
+import { Batch } from "../../domain/source/Batch.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { describeError } from "../../platform/errors/InnermostReason.ts"
+
+export interface OldBatches {
+  readonly path: string
+  /** Both numbers are included. */
+  readonly between: (first: number, last: number) => Effect.Effect<ReadonlyArray<Batch>>
+}
+
+const decode = Schema.decodeUnknownOption(Schema.fromJsonString(Batch))
+
+const read = (path: string, first: number, last: number): ReadonlyArray<Batch> => {
+  const database = new DatabaseSync(path, { readOnly: true })
+  try {
+    // A view of that name would run a query of the file's author.
+    const isTable = database.prepare("PRAGMA table_list(batch)").get()?.type === "table"
+    if (!isTable) throw new Error("it has no table of batches")
+    const rows = database.prepare("SELECT json FROM batch WHERE number BETWEEN ? AND ? AND length(json) < 4096 LIMIT ?")
+    return rows.all(first, last, Math.max(last - first + 1, 0)).flatMap(({ json }) => Option.toArray(decode(json)))
+  } finally {
+    database.close()
+  }
+}
+
+/** @param data the validator's own folder */
+export const openOldBatches = Effect.fnUntraced(function*(
+  folder: string,
+  data: string
+): Effect.fn.Return<OldBatches, ConfigurationUnusable> {
+  const path = resolve(folder, "batches.db")
+  const refuse = (reason: string): ConfigurationUnusable => new ConfigurationUnusable({ path: "--import-from", reason })
+  if (!existsSync(path)) {
+    return yield* refuse(`${path} does not exist. Name the old folder of --data, or remove the option after the import`)
+  }
+  if (existsSync(data) && realpathSync(data) === realpathSync(folder)) {
+    return yield* refuse("--data names the same folder, and a validator trusts all that is in it. Give --data a new one")
+  }
+  const between = (first: number, last: number): Effect.Effect<ReadonlyArray<Batch>, ConfigurationUnusable> =>
+    Effect.try({
+      try: () => read(path, first, last),
+      catch: (error) => refuse(`${path} cannot be read: ${describeError(error)}. Copy another validator's folder`)
+    })
+  yield* between(0, 0)
+  return {
+    path,
+    between: (first, last) => Effect.catch(between(first, last), ({ message }) => Effect.as(Effect.logWarning(message), []))
+  }
+})
