@@ -123,7 +123,7 @@ it.live("`deploy` shows the advised bond first, and `check deployment` warns of 
       const [, bonusCap, bonusRamp] = /unsafe age bonus.*bonusCap` "(.+?)" and `bonusRamp` "(.+?)"/.exec(await its.ok(its.proposing("upgrade")))
       edit({ parameters: { ...json.parameters, bonusCap, bonusRamp }, reserve: undefined })
       const { deciding } = await its.pass("upgrade")
-      expect(await its.refused(its.checking())).toMatch(/until its upgrade is installed[^]*already decided, wait[^]*▲ the age bonus/)
+      expect(await its.refused(its.checking())).toMatch(/until its upgrade is installed[^]*already decided, install it[^]*▲ the age bonus/)
       await its.passDays(7)
       await its.ok(deciding)
       expect(await its.ok(its.checking())).not.toContain("WARNING")
