@@ -16,6 +16,7 @@ import { countWorkers } from "../prover/api/Workers.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
 import { explainShare, explainSlowness } from "../domain/planning/WorkShare.ts"
 import { countOf } from "../domain/CountText.ts"
+import { explainAllowance } from "../domain/planning/LossAllowance.ts"
 
 const unknown = [dim("not known yet")]
 
@@ -95,7 +96,8 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
     price === null ? unknown : [
       `${shortAmount(price.price, price.reservationPrice)} per prover gas` +
       (price.reservationPrice === 0n ? "" : `; this node asks for ${shortAmount(price.reservationPrice, price.price)}`) +
-      (price.flagging === null ? "" : `; ${price.flagging}`)
+      (price.flagging === null ? "" : `; ${price.flagging}`),
+      ...price.lossAllowance === undefined ? [] : [explainAllowance(price.lossAllowance)]
     ]
   )
 ]

@@ -9,6 +9,7 @@ import { Address } from "../Hash.ts"
 import { shellCommand } from "../ShellCommand.ts"
 import { kind } from "./Kind.ts"
 import { countOf } from "../CountText.ts"
+import { explainAllowance, LossAllowance } from "../planning/LossAllowance.ts"
 
 const tellTheTeam = "If other provers fail at the same block, for example because it is too large, send this message to " +
   "the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md."
@@ -107,6 +108,15 @@ export const workConditions = {
       `the node buys no more proofs: the next would cost ${shortAmount(cost, left)}, ` +
       `and its budget has ${shortAmount(left, cost)} left`,
     cure: () => "Raise `buying.dailyBudget`, or wait. The node goes on when its purchases are a day old."
+  }),
+  LossAllowanceLow: kind({
+    severity: "warning",
+    meaning: "Proofs at a loss have used over half of `work.lossAllowance`, which refills evenly in 24 hours.",
+    facts: LossAllowance.fields,
+    message: (allowance) => `only ${explainAllowance(allowance)}`,
+    cure: () =>
+      "If this lasts, ask the rollup's team to raise `price.floor`. To lose less, lower `work.lossAllowance`. " +
+      "If settlement waits for it, raise it."
   }),
   CheckpointTooFar: kind({
     severity: "blocking",

@@ -60,6 +60,8 @@ export interface AskedPrice extends Product {
 export interface Prices extends Funds {
   /** The newest first. */
   readonly asked: ReadonlyArray<AskedPrice>
+  /** What the last day's orders without a proof have cost, by block. */
+  readonly lost: ReadonlyMap<number, bigint>
 }
 
 /** After so many milliseconds, a price no longer keeps the node from trying. */

@@ -7,6 +7,7 @@ import { BlockRef } from "../Block.ts"
 import { Address } from "../Hash.ts"
 import { Proof } from "../Proof.ts"
 import { Idle } from "./Idle.ts"
+import { LossAllowance } from "./LossAllowance.ts"
 import { Reason, StrategyName } from "./Strategy.ts"
 import { WorkShare } from "./WorkShare.ts"
 
@@ -38,6 +39,8 @@ export class PlannerView extends Schema.Class<PlannerView>("lignum/PlannerView")
   elsewhere: Schema.Array(Schema.Struct({ prover: Address, ...range })),
   /** The lowest price for which this node proves, in wei per prover gas (OC-3). */
   reservationPrice: ProverPrice,
+  /** The wei that it may still lose on proofs, and what refills in a day. Absent if it takes no loss. */
+  lossAllowance: Schema.optionalKey(LossAllowance),
   /** The running atoms, with the reason and the start in milliseconds since 1970. */
   running: Schema.Array(Schema.Struct({ ...range, since: Schema.Finite, reason: Reason })),
   /** The next atoms. `take` says whether this node will take an atom as soon as a worker is free, and `reason` says why. */

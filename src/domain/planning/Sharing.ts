@@ -39,6 +39,8 @@ export interface LeafPayments {
   readonly from: number
   readonly to: number
   readonly provers: ReadonlyArray<Address>
+  /** Those among them that may have no reputation, and so lose their storage slot by a claim. */
+  readonly withoutReputation?: ReadonlyArray<Address>
   /** The number of blocks for which it paid this node. Undefined if that is not known. */
   readonly ownLeaves?: number | undefined
 }
@@ -70,7 +72,7 @@ export class Sharing {
   readonly #progress: Progress
   /** The blocks beyond the tip, oldest first. */
   readonly #blocks = new Map<number, SharedBlock>()
-  /** Proofs that would take a block's fees from its assignee or its leader. They stay out of the forest. */
+  /** Proofs that would take a block's fees from its assignee or its leader, or have too many new payees. They stay out of the forest. */
   readonly #heldBack = new Map<ProofId, Proof>()
   #standing: Standing = proving
 

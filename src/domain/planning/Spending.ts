@@ -9,6 +9,7 @@ import type { Atom, Range } from "./Atom.ts"
 import { besideAssembly, leastCost, likelyCosts, type Prices, type Product, quoteOf, whyNotBuy } from "./Buying.ts"
 import type { Earnings } from "./Earnings.ts"
 import type { UpdateRule } from "./Filling.ts"
+import type { Losses } from "./Losses.ts"
 import type { Reason } from "./Strategy.ts"
 
 /** A proof beyond the tip, or a block without one. */
@@ -31,7 +32,9 @@ export interface SpendingFacts extends UpdateRule {
   readonly merges: boolean
   readonly workers: number
   readonly provers: number
-  readonly hasProven: boolean
+  /** The milliseconds of this node's usual proof. Undefined before its first one. */
+  readonly usualTime: number | undefined
+  readonly losses: Pick<Losses, "affords">
   readonly unblocksAtLoss: boolean
 }
 
@@ -41,6 +44,11 @@ export interface Allowance {
   /** If that is a loss: the pay that covers it, by the later blocks that wait for the proof. */
   readonly cover: ReadonlyMap<number, bigint>
 }
+
+export const noAllowance: Allowance = { worth: 0n, cover: new Map() }
+
+/** A peer's claim delays a loss by so many of this node's proof times. It may be false, so no peer can stretch that. */
+const claimBelievedFor = 12
 
 /** The most blocks whose pay can cover one loss. It bounds the time of a plan. */
 const mostCovering = 1_024
@@ -78,10 +86,21 @@ export class Spending {
     return { worth: cover.size > 0 ? quote : this.#facts.earnings.worthOf(atom), cover }
   }
 
-  #coverOf({ kind, to }: Atom, quote: bigint): Allowance["cover"] {
-    const { earnings, gap, patience, stepAfter, unblocksAtLoss } = this.#facts
+  /** Whether settlement waits for this block, and only a purchase would end that. */
+  #blocksTip({ from, kind, to }: Atom): boolean {
+    const { earnings, gap, patience, stepAfter, usualTime = 0 } = this.#facts
+    if (kind !== "block" || to !== gap) return false
+    const state = stepAfter(from)?.state
+    const wait = state === "claimed" ? patience + claimBelievedFor * usualTime : patience
+    return state !== "quarantined" && 1_000n * (earnings.ageOf(to) ?? -1n) >= wait
+  }
+
+  #coverOf(atom: Atom, quote: bigint): Allowance["cover"] {
+    const { earnings, losses, prices, stepAfter, unblocksAtLoss } = this.#facts
+    const { to } = atom
     const cover = new Map<number, bigint>()
-    if (!unblocksAtLoss || kind !== "block" || to !== gap || 1_000n * (earnings.ageOf(to) ?? -1n) < patience) return cover
+    if (!unblocksAtLoss || prices.atLoss || !this.#blocksTip(atom)) return cover
+    if (!losses.affords(to, quote - earnings.worthOf(atom))) return cover
     let uncovered = quote - earnings.unpledgedPay(to)
     let profit = -uncovered
     for (let step = stepAfter(to); profit < 0n; step = stepAfter(step.to)) {
@@ -121,10 +140,10 @@ export class Spending {
 
   /** A step's block, and the merge or the proof for L1 that it adds. Running work counts, because it may not be paid for yet. */
   #costOf({ from, state, to }: Step): bigint {
-    const { blocksPerUpdate, earnings, hasProven, merges, tip } = this.#facts
+    const { blocksPerUpdate, earnings, merges, tip, usualTime } = this.#facts
     const priceOf = (kind: string): bigint | undefined => this.#likely(this.#productOf(kind, to))
     // Unknown prices are guessed high. But a command that has proven without asking for money does not charge.
-    const block = priceOf("block") ?? (hasProven ? 0n : earnings.unpledgedPay(to))
+    const block = priceOf("block") ?? (usualTime === undefined ? earnings.unpledgedPay(to) : 0n)
     const proof = state === "proven" || state === "claimed" ? 0n : block
     if (from === tip || from % blocksPerUpdate === 0) return proof + (priceOf("submission") ?? 2n * block)
     return merges ? proof + (priceOf("merge") ?? block) : proof

@@ -74,9 +74,11 @@ const cures = {
   node: "Read the log, and fix what it names. If it names nothing, restart the node and report the case.",
   proof: "Check the host and its prover: `lignum jobs list` shows the attempts. `proving.timeLimit` ends a proof that hangs.",
   price: "Lower `work.reservationPrice` to prove it now. Or set `work.unblockAtLoss`, which proves it at a loss once new " +
-    "blocks pay your price. If they do not, ask the rollup's team to raise `price.floor` and `price.ceiling`.",
+    "blocks pay your price, within `work.lossAllowance`. " +
+    "If they do not, ask the rollup's team to raise `price.floor` and `price.ceiling`.",
   buying: "Raise `buying.dailyBudget` if it is spent. " +
-    "Set `work.unblockAtLoss` to take a loss that the pay behind this proof covers, or `buying.atLoss` to take any loss.",
+    "Set `work.unblockAtLoss` to take a loss that the pay behind this proof covers, within " +
+    "`work.lossAllowance`, or `buying.atLoss` to take any loss.",
   raise: "Too few provers flag. The node settles again before turns begin. If `flagging.provingCost` is too high, lower it.",
   ledger: "Check that `ledger` in the configuration names a ledger that is in sync.",
   transaction: "Look up the node's account on L1, and check the L1 providers and the limits in `settling`.",

@@ -10,6 +10,7 @@ import { BlockRef } from "../../domain/Block.ts"
 import { Severity } from "../../domain/Condition.ts"
 import { Address, BlockHash, ProofId, TransactionHash } from "../../domain/Hash.ts"
 import { Profit } from "../../domain/outbox/Profit.ts"
+import { LossAllowance } from "../../domain/planning/LossAllowance.ts"
 import { WorkShare } from "../../domain/planning/WorkShare.ts"
 import { ProofSystemId } from "../../domain/Proof.ts"
 import { Leading } from "../../domain/settling/Leading.ts"
@@ -139,6 +140,8 @@ export const PriceSection = Schema.Struct({
   price: ProverPrice,
   /** The lowest price for which this node proves. */
   reservationPrice: ProverPrice,
+  /** The wei that it may still lose on proofs, and what refills in a day. Absent if it takes no loss. */
+  lossAllowance: Schema.optionalKey(LossAllowance),
   /** Multiplier of the provers' signal on L1: 1 without a signal. */
   signal: Schema.Finite,
   /** Prover gas of all blocks beyond the tip. */

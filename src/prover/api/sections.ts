@@ -120,6 +120,7 @@ export const sections: { readonly [Name in Exclude<keyof NodeState, "forest">]: 
       block: price.block,
       price: price.price,
       reservationPrice: planner.reservationPrice,
+      ...planner.lossAllowance && { lossAllowance: planner.lossAllowance },
       signal: Number(price.signalMultiplier) / 1_000_000,
       unproven: price.unproven,
       flagging: price.flagging && explainFlagging(price.flagging)

@@ -102,6 +102,10 @@ export const keyFolders = ({ keys }: Pick<typeof ProvingConfig.Type, "keys">): R
 export const WorkConfig = Schema.Struct({
   reservationPrice: field("Skip work that pays less wei per prover gas", defaulting(ProverPrice, ProverPrice.make(0n))),
   unblockAtLoss: field("Take a loss on proofs that hold up profitable ones (default: false)", Schema.optionalKey(Schema.Boolean)),
+  lossAllowance: field(
+    "Allow this much of that loss, refilled daily (default: four hours of work)",
+    Schema.optionalKey(amount)
+  ),
   strategy: field("Choose work by this strategy: rendezvous, critical-path or greedy", defaulting(StrategyName, defaultStrategy)),
   standBack: field("Stop proving while another prover replaces nearly all proofs", defaulting(Schema.Boolean, true)),
   grace: field("Wait this long for another prover to start its work (default: 2 seconds)", Schema.optionalKey(FiniteDuration)),

@@ -12,11 +12,13 @@
  *
  * The tables have migrations of their own, and exist only if the operator buys. So earlier versions still open the store.
  */
-import { Context, Effect, Layer } from "effect"
+import { Context, Effect, Layer, Option } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { day } from "../../domain/outbox/Budget.ts"
 import { besideAssembly, type Declined, forgottenAfter, type Prices, type Product, whyNotBuy } from "../../domain/planning/Buying.ts"
 import type { Outcome } from "../../proofs/Purse.ts"
+import type { JobId } from "../jobs/Jobs.ts"
+import { aboutOf } from "../jobs/ProofJobs.ts"
 import { Database } from "./Database.ts"
 import { lastRetry } from "./LastRetry.ts"
 import { migrate } from "./migrate.ts"
@@ -180,7 +182,7 @@ export const openPurchases = Effect.fnUntraced(function*(
     if (paused !== undefined) return { _tag: paused }
     const price = cost + (earlier[0]?.outcome === null ? BigInt(earlier[0].cost) : 0n)
     const [allowed] = yield* sql<{ worth: string }>`SELECT worth FROM proof_worths WHERE job = ${job}`
-    const prices = { ...yield* funds, asked: yield* pricesOf("submission") }
+    const prices = { ...yield* funds, asked: yield* pricesOf("submission"), lost: new Map() }
     const declined = whyNotBuy(kind === "submission" ? prices : besideAssembly(prices), cost, BigInt(allowed?.worth ?? 0))
     const listed = declined !== undefined && kind !== "block" ? refused(kind) : kind
     yield* sql`DELETE FROM proof_prices WHERE kind = ${refused(kind)} AND block = ${block}`
@@ -194,6 +196,17 @@ export const openPurchases = Effect.fnUntraced(function*(
       FROM proof_prices WHERE kind = ${kind} OR (kind = ${refused(kind)} AND at > ${yield* now} - ${forgottenAfter})
       ORDER BY at DESC, block DESC LIMIT ${pricesRead}`
     return rows.map((row) => ({ ...row, kind, gas: BigInt(row.gas), cost: BigInt(row.cost) }))
+  })
+
+  const lostByBlock = Effect.gen(function*() {
+    const rows = yield* sql<{ job: JobId; cost: string }>`SELECT job, cost FROM purchases
+      WHERE concluded > ${yield* now} - ${day} AND outcome = 'lost' AND job LIKE 'block:%'`
+    const lost = new Map<number, bigint>()
+    for (const { cost, job } of rows) {
+      const number = Option.getOrUndefined(aboutOf(job))?.block.number
+      if (number !== undefined) lost.set(number, (lost.get(number) ?? 0n) + BigInt(cost))
+    }
+    return lost
   })
 
   const prune = Effect.forEach(
@@ -217,7 +230,8 @@ export const openPurchases = Effect.fnUntraced(function*(
     put: (purchase) => write(Effect.flatMap(Effect.andThen(inTurn, purchasesOf(purchase.job)), (rows) => store(purchase, rows))),
     conclude: ({ job, number }, outcome) => write(concludeOpen(job, outcome === "lost" ? number : number - 1, number, outcome)),
     prices: Effect.orDie(read(Effect.gen(function*() {
-      return { ...yield* funds, asked: (yield* Effect.forEach(["block", "merge", "submission"], pricesOf)).flat() }
+      const asked = yield* Effect.forEach(["block", "merge", "submission"], pricesOf)
+      return { ...yield* funds, asked: asked.flat(), lost: yield* lostByBlock }
     })))
   }
 })

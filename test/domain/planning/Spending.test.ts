@@ -19,7 +19,7 @@ const ownProof = ({ from, to }) => {
 }
 
 /** `age` is that of the prices which it knows at first. The proof of the block `stuck` never comes. */
-const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, stuck = 0, ...settings } = {}) => {
+const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, left = 10n ** 6n, stuck = 0, ...settings } = {}) => {
   const planner = new LedgerPlanner({
     me,
     strategy: "rendezvous",
@@ -55,7 +55,7 @@ const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, stuck = 0,
   }
   /** Buys until the planner starts nothing more. */
   const play = (now = 0, afterRound = () => {}) => {
-    for (let plan; (plan = planner.decide(now, { ...termsAt(0n), prices })).start.length > 0; afterRound()) {
+    for (let plan; (plan = planner.decide(now, { ...termsAt(0n), prices, lossAllowance: { left, daily: left } })).start.length > 0; afterRound()) {
       for (const { atom } of plan.start) if (atom.to !== stuck) buy(atom, now)
     }
     return planner.look(now).view
@@ -131,6 +131,18 @@ describe("OC-8: with consent, a block that holds up the tip", () => {
     const { planner, play } = buyer({ dear: { 1: 5_000n }, unblocksAtLoss: true })
     planner.quarantine({ from: 2, to: 3 })
     expect(play(patience).provenTo.number).toBe(0)
+  })
+
+  it("is not bought again while it is quarantined", () => {
+    const { planner, play } = buyer({ dear: { 1: 5_000n }, unblocksAtLoss: true })
+    planner.quarantine({ from: 0, to: 1 })
+    planner.askAgain({ from: 0, to: 1 })
+    expect(play(patience).provenTo.number).toBe(0)
+  })
+
+  it("stays within the allowance for losses", () => {
+    const withLeft = (left) => buyer({ blocks: 12, dear: { 1: 5_000n }, left, unblocksAtLoss: true }).play(patience)
+    expect([4_399n, 4_400n].map((left) => withLeft(left).provenTo.number)).toEqual([0, 12])
   })
 
   it("stays within the budget", () => {

@@ -33,20 +33,22 @@ export const startRival = (i, speed, more) => Effect.tap(Effect.flatMap(nodeOf(i
 
 /** Its `service` has the price of each kind of proof and of single blocks, its fault if it has one, and the proofs that it has sold. */
 export const startBuyer = Effect.fnUntraced(function*(speed, { atLoss = false, dailyBudget = 10n ** 18n, prices, ...more } = {}) {
-  const service = { prices: { ...usualPrices, ...prices }, fault: undefined, sold: [], asked: 0 }
+  const service = { prices: { ...usualPrices, ...prices }, fault: undefined, loses: 0, sold: [], asked: 0 }
   const bought = (kind, make) => (...inputs) =>
     Effect.gen(function*() {
       yield* Effect.sleep("1 second")
       if (service.fault) return yield* new ProvingFailed({ subject: kind, reason: service.fault, retry: true, byService: true })
       const purse = yield* Purse
-      if (purse.latest() === undefined) {
+      const block = inputs[0].header?.number
+      if (purse.latest() === undefined || block === service.loses) {
         service.asked++
-        const block = inputs[0].header?.number
         const cost = service.prices[block] ?? service.prices[kind]
         yield* purse.buy("an order", cost)
         service.sold.push({ kind, cost, block })
       }
-      return yield* make(...inputs)
+      if (block !== service.loses) return yield* make(...inputs)
+      yield* purse.conclude("lost")
+      return yield* new ProvingFailed({ subject: kind, reason: "the order gave no proof", retry: true })
     })
   const programs = (model) => ({
     ...model,

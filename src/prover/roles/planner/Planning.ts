@@ -8,7 +8,8 @@ import type { BlockRef } from "../../../domain/Block.ts"
 import type { Condition } from "../../../domain/Condition.ts"
 import { type Atom, type AtomKey, atomKey } from "../../../domain/planning/Atom.ts"
 import { budgetLacks, type Prices } from "../../../domain/planning/Buying.ts"
-import { type LedgerPlan, LedgerPlanner, type PlannedWork } from "../../../domain/planning/LedgerPlanner.ts"
+import type { LedgerPlan, PlannedWork } from "../../../domain/planning/LedgerPlan.ts"
+import { LedgerPlanner } from "../../../domain/planning/LedgerPlanner.ts"
 import type { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import type { Allowance } from "../../../domain/planning/Spending.ts"
@@ -22,11 +23,13 @@ import { reached } from "../../../platform/telemetry/Traces.ts"
 import { SteadyTime } from "../../../platform/time/SteadyTime.ts"
 import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { type PurchaseBook, Purchases } from "../../store/Purchases.ts"
+import type { Store } from "../../store/Store.ts"
 import { type PoolStatus, ProverPool } from "../pool/ProverPool.ts"
 import { AskedProofs } from "./AskedProofs.ts"
 import { PlannerOptions, settingsOf } from "./PlannerOptions.ts"
 import { hintsShownEvery, makePlanPace } from "./PlanPace.ts"
 import { makeSharingAlarms, type SharingAlarms } from "./SharingAlarms.ts"
+import { openAllowance, type StoredAllowance } from "./StoredAllowance.ts"
 import { rangeText } from "../../../domain/BatchWords.ts"
 import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
@@ -63,6 +66,7 @@ interface Parts {
   readonly pool: ProverPool["Service"]
   /** Undefined unless the node buys its proofs. */
   readonly purchases: PurchaseBook | undefined
+  readonly losses: StoredAllowance
   readonly system: ProofSystemId
   readonly options: PlannerOptions
   readonly alarms: Alarms["Service"]
@@ -73,7 +77,7 @@ interface Parts {
   readonly kept: PubSub.PubSub<{ readonly proof: Proof; readonly own: boolean }>
 }
 
-type Needs = Alarms | L1 | ProofSystem | ProverPool | Purchases | Scope.Scope
+type Needs = Alarms | L1 | ProofSystem | ProverPool | Purchases | Store | Scope.Scope
 
 export class Planning {
   readonly parts: Parts
@@ -96,6 +100,7 @@ export class Planning {
       planner,
       purchases,
       time,
+      losses: yield* openAllowance(time.now),
       pace: yield* makePlanPace,
       asked: yield* AskedProofs.make(pool),
       pauses: yield* FiberMap.make<AtomKey, void, never>(),
@@ -168,20 +173,25 @@ export class Planning {
 
   /** Returns the milliseconds until the next plan, unless something happens. */
   readonly #plan = Effect.fnUntraced(function*(this: Planning, news: () => PriceNews) {
-    const { asked, options, pace, planner, tell, time } = this.parts
+    const { asked, losses, options, pace, planner, tell, time } = this.parts
     const now = time.now()
     yield* asked.takeOver({
       tip: planner.tip.number,
       hashAt: (number) => planner.hashAt(number),
       adopt: (number) => planner.adopt(number, now),
-      prove: (atom, work) => this.#prove(atom, work)
+      prove: (atom, work) => this.#prove(atom, work, planner.allowanceFor(atom, now, this.#prices))
     })
+    const reservationPrice = yield* options.reservationPrice
+    const takesLosses = options.unblocksAtLoss && (reservationPrice > 0n || this.#prices?.atLoss === false)
+    const lossAllowance = takesLosses ? losses.read(options.lossAllowance(reservationPrice)) : undefined
     const plan = planner.decide(now, {
-      reservationPrice: yield* options.reservationPrice,
+      reservationPrice,
+      lossAllowance,
       priceAhead: priceAheadAt(BigInt(Math.floor((now + time.skew) / 1_000)), news(), options.pricing),
       prices: this.#prices,
       skew: time.skew
     })
+    if (options.unblocksAtLoss) yield* losses.draw(lossAllowance?.daily ?? 0n, plan.loss)
     yield* this.#perform(plan, now)
     yield* tell(planner)
     if (plan.start.length + plan.stop.length === 0 && !pace.showsAgain(now)) return hintsShownEvery
@@ -195,11 +205,11 @@ export class Planning {
       yield* Effect.logDebug(`${rangeText(atom, unit)} is cancelled: ${why}`)
       yield* asked.drop(atom, why)
     }
-    for (const { atom, reason, work } of start) {
+    for (const { allowance, atom, reason, work } of start) {
       const decision = describeDecision({ atom, reason, take: true }, unit)
       yield* Effect.logDebug(decision)
       if (work.kind === "block") yield* reached("planned", [work.block.hash], now, { decision })
-      yield* asked.ask(atom, work, this.#prove(atom, work))
+      yield* asked.ask(atom, work, this.#prove(atom, work, allowance))
     }
   })
 
@@ -245,10 +255,9 @@ export class Planning {
   })
 
   /** Waits until the proof exists or has been given up. After a failure, the next plan starts the work again. */
-  readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork) {
-    const { pace, planner, pool, purchases, system, time } = this.parts
+  readonly #prove = Effect.fnUntraced(function*(this: Planning, atom: Atom, work: PlannedWork, allowance: Allowance) {
+    const { pace, planner, pool, purchases, system } = this.parts
     const unit = yield* ledgerUnit
-    const allowance = planner.allowanceFor(atom, time.now(), this.#prices)
     const worth = purchases && { worth: allowance.worth }
     yield* (work.kind === "block" ? pool.proveBlock({ block: work.block, system, ...worth }) : pool.merge({ parts: work.parts, ...worth })).pipe(
       // The planner sets money aside for a proof until it has it. By then, it must know that the money is spent.

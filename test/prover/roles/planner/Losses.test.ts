@@ -1,11 +1,12 @@
 /** The rules of `work.unblockAtLoss` reach a whole node. Each block pays its prover `pay`. */
-import { Duration, Effect, Layer } from "effect"
+import { Context, Duration, Effect, Layer, Stream } from "effect"
 import { expect } from "vitest"
 import { layerNetwork } from "../../../../src/laboratory/MemoryGossip.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { defaultModelLedger } from "../../../../src/laboratory/ModelLedger.ts"
+import { TreePlanner } from "../../../../src/prover/roles/planner/TreePlanner.ts"
 import { gwei, startBuyer, startRival } from "../../../laboratory/simulation/buyer.ts"
-import { accounts, begunBy } from "../../../laboratory/simulation/sharingNodes.ts"
+import { accounts, alarmsOf, begunBy } from "../../../laboratory/simulation/sharingNodes.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 import { worldOf } from "../../../laboratory/simulation/world.ts"
 
@@ -13,9 +14,9 @@ const price = { ...defaultModelLedger.price, demand: false, backlogStep: 0n }
 const gas = 8_000n
 const pay = gas * price.floor * 6n / 10n
 
-const story = (name, steps) => {
+const story = (name, steps, provers = 1) => {
   const ledger = { blockTime: Duration.seconds(1), checkpointInterval: 6, length: 6, price, demand: () => gas }
-  const world = worldOf(name, { provers: accounts.slice(0, 1), endowment: 0n, ledger, chain: { gasPrice: 1_000n } })
+  const world = worldOf(name, { provers: accounts.slice(0, provers), endowment: 0n, ledger, chain: { gasPrice: 1_000n } })
   virtual(name, () => Effect.provide(Effect.scoped(Effect.gen(steps)), Layer.merge(world, layerNetwork())))
 }
 
@@ -32,6 +33,9 @@ const raiseTo = (multiplier) =>
       effects: [{ _tag: "MultiplierRaised", epoch: state.signal.epoch, multiplier }]
     }))
   )
+
+const leftTo = ({ roles }) =>
+  Effect.map(Stream.runHead(Context.get(roles, TreePlanner).changes()), ({ value }) => value.lossAllowance.left)
 
 const boughtBy = ({ service }) => service.sold.flatMap(({ block }) => block ?? []).toSorted()
 
@@ -51,3 +55,36 @@ story("OC-8: pay that has covered one loss covers no second one", function*() {
   yield* pass(120)
   expect(boughtBy(buyer)).toEqual([1, 3, 4, 5, 6])
 })
+
+story("OC-3: the allowance bounds the loss of all workers, outlasts a restart, and raises an alarm", function*() {
+  const planning = { reservationPrice: Effect.succeed(2n * pay / gas), lossAllowance: () => 5n * pay / 2n }
+  const node = yield* startRival(0, [2, 6], consenting(planning))
+  yield* pass(10)
+  yield* raiseTo(3_000_000n)
+  yield* pass(20)
+  yield* Effect.andThen(node.stop, node.start)
+  yield* pass(20)
+  expect(yield* begunBy(node)).toEqual([1, 2])
+  expect(yield* leftTo(node)).toBe(pay / 2n)
+  expect(yield* alarmsOf(node)).toEqual(["LossAllowanceLow"])
+})
+
+story("OC-8: orders at a loss that give no proof draw on the allowance, too", function*() {
+  const prices = { 1: 2n * pay, merge: gwei, submission: gwei }
+  const buyer = yield* startBuyer([2, 6], { ...consenting({ lossAllowance: () => 9n * pay }), prices })
+  buyer.service.loses = 1
+  yield* pass(100)
+  expect(boughtBy(buyer)).toEqual([1, 1, 2, 3, 4, 5, 6])
+  expect((yield* leftTo(buyer)) / pay).toBe(9n - 1n - 4n)
+})
+
+for (const [seconds, orders] of [[120, 0], [9_000, 1]]) {
+  story(`OC-8: a buyer waits only briefly for a peer that claims a costly block for ${seconds} s`, function*() {
+    const blockTime = ({ header }) => Duration.seconds(header.number === 3 ? seconds : 5)
+    yield* startRival(1, [1, 1], { ...consenting(), proofs: { blockTime, jitter: 0 } })
+    yield* pass(25)
+    const buyer = yield* startBuyer([10, 6], { ...consenting(), prices: { 3: 2n * pay, merge: gwei, submission: gwei } })
+    yield* pass(240)
+    expect(boughtBy(buyer).filter((block) => block === 3)).toHaveLength(orders)
+  }, 2)
+}

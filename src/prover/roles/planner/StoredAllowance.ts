@@ -1,0 +1,41 @@
+/**
+ * Keeps the allowance for losses in the store. A loss is stored before its proof begins, so neither a restart nor a
+ * move to another host refills the allowance.
+ */
+import { Effect, Option, Schema } from "effect"
+import { allowanceAt, draw, Drawn, type LossAllowance, nothingDrawn } from "../../../domain/planning/LossAllowance.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+import { inJson } from "../../store/Rows.ts"
+import { Store } from "../../store/Store.ts"
+
+const name = "loss allowance"
+const decode = Option.flatMap(Schema.decodeUnknownOption(inJson(Drawn)))
+const encode = Schema.encodeSync(inJson(Drawn))
+
+export interface StoredAllowance {
+  readonly read: (daily: bigint) => LossAllowance
+  /** Also raises or ends the alarm, so call it even without a loss. */
+  readonly draw: (daily: bigint, loss: bigint) => Effect.Effect<void>
+}
+
+export const openAllowance = Effect.fnUntraced(function*(
+  now: () => number
+): Effect.fn.Return<StoredAllowance, never, Alarms | Store> {
+  const alarms = yield* Alarms
+  const store = yield* Store
+  const stored = Option.getOrElse(decode(yield* store.note(name)), () => nothingDrawn)
+  // The clock of the last process may have been ahead.
+  let drawn = { ...stored, at: Math.min(stored.at, now()) }
+  const read = (daily: bigint): LossAllowance => allowanceAt(drawn, daily, now())
+  return {
+    read,
+    draw: Effect.fnUntraced(function*(daily, loss) {
+      if (loss > 0n) {
+        drawn = draw(drawn, daily, now(), loss)
+        yield* store.putNote(name, encode(drawn))
+      }
+      const { left } = read(daily)
+      yield* alarms.observe(name, 2n * left < daily ? { _tag: "LossAllowanceLow", left, daily } : undefined)
+    })
+  }
+})

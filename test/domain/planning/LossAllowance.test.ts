@@ -1,0 +1,41 @@
+import { expect, it } from "vitest"
+import { allowanceAt, draw, nothingDrawn, usualAllowance } from "../../../src/domain/planning/LossAllowance.ts"
+import { ref } from "../builders.ts"
+import { plannerWith } from "./plannerWith.ts"
+
+const hour = 3_600_000
+
+it("OC-3: the allowance refills evenly, up to its size, and repays an overdraft first", () => {
+  const leftAfter = (loss) => [0, 6, 48].map((hours) => allowanceAt(draw(nothingDrawn, 120n, 0, loss), 120n, hours * hour).left)
+  expect(leftAfter(100n)).toEqual([20n, 50n, 120n])
+  expect(leftAfter(140n)).toEqual([0n, 10n, 120n])
+})
+
+it("OC-3: the default is four hours of work, at the reservation price or else at the floor", () => {
+  expect([7n, 0n].map((price) => usualAllowance({ floor: 2n, target: 10n }, hour, price))).toEqual([280n, 80n])
+})
+
+/** Blocks without fees, so each loses its prover gas. */
+const losing = (...gases) => {
+  const planner = plannerWith({ unblocksAtLoss: true })
+  planner.resize({ capacity: 8 })
+  for (const [i, proverGasUsed] of gases.entries()) planner.grow({ ref: ref(i + 1), proverFees: 0n, proverGasUsed }, 0)
+  const decide = (left) => {
+    const terms = { reservationPrice: 1n, priceAhead: 9n, lossAllowance: { left, daily: 99n }, skew: 0 }
+    const { loss, start } = planner.decide(0, terms)
+    return [start.map(({ atom }) => atom.to), loss]
+  }
+  return { planner, decide }
+}
+
+it("OC-3: small losses do not take the refill that the oldest block waits for", () => {
+  const { decide } = losing(50n, 10n, 10n)
+  expect([49n, 65n, 10n].map(decide)).toEqual([[[], 0n], [[1, 2], 60n], [[3], 10n]])
+})
+
+it("OC-3: a block that begins again draws nothing more", () => {
+  const { decide, planner } = losing(50n)
+  expect(decide(50n)).toEqual([[1], 50n])
+  planner.ended({ from: 0, to: 1 })
+  expect(decide(0n)).toEqual([[1], 0n])
+})

@@ -1,0 +1,56 @@
+import { describe, expect, it } from "vitest"
+import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
+import { prover, range, ref, termsAt } from "../builders.ts"
+import { plannerWith } from "./plannerWith.ts"
+
+const strangers = [11, 12, 13, 14, 15, 16].map(prover)
+const bonded = prover(2)
+const mergers = new Map()
+
+const proofBy = (from, provers, merged = []) => {
+  const { bytes, statement, system } = range(from, from + provers.length)
+  const leaves = statement.leaves.map((leaf, i) => new Leaf({ ...leaf, prover: provers[i] }))
+  const proof = new Proof({ bytes, system, statement: new Statement({ from: statement.from, leaves }) })
+  mergers.set(proof, merged)
+  return proof
+}
+
+const singles = strangers.map((stranger, i) => proofBy(i, [stranger]))
+
+const given = (proofs, stored = []) => {
+  const planner = plannerWith({}, (proof) => mergers.get(proof))
+  planner.startOver(ref(0), stored)
+  for (let number = 1; number <= 6; number++) planner.grow({ ref: ref(number), proverFees: 1n, proverGasUsed: 1n }, 0)
+  planner.assign({ among: 0, order: [bonded] }, 0)
+  for (const proof of proofs) planner.add(proof, 0)
+  return planner
+}
+
+const provenTo = (planner) => {
+  planner.decide(0, termsAt(0n))
+  return planner.look(0).view.provenTo.number
+}
+
+describe("OC-2: the proofs beyond the tip have at most four new payees", () => {
+  it.each([
+    ["in one merged proof", [proofBy(0, strangers)], 0],
+    ["in single leaves", singles, 4],
+    ["as mergers of a registered prover's leaves", [proofBy(0, Array(6).fill(bonded), strangers.slice(1))], 0],
+    ["who may each have many leaves", [proofBy(0, Array(6).fill(strangers[0]), strangers.slice(0, 4))], 6]
+  ])("%s, also after a restart", (_, proofs, reach) => {
+    expect([given(proofs), given([], proofs)].map(provenTo)).toEqual([reach, reach])
+  })
+
+  const paid = { from: 0, to: 0, provers: [strangers[4]] }
+
+  it.each([
+    ["its prover registers", (planner) => planner.assign({ among: 0, order: [strangers[4]] }, 0), 5],
+    ["L1 pays its prover", (planner) => planner.hearPayments([paid], 0), 5],
+    ["that pay leaves no reputation", (planner) => planner.hearPayments([{ ...paid, withoutReputation: paid.provers }], 0), 4],
+    ["another new payee's block settles", (planner) => planner.settle(ref(1)), 5]
+  ])("a refused proof is judged again when %s", (_, change, reach) => {
+    const planner = given(singles)
+    change(planner)
+    expect(provenTo(planner)).toBe(reach)
+  })
+})
