@@ -6,7 +6,7 @@
  * goes back to any block and replays from there.
  */
 import { Clock, Context, Duration, Effect, Layer, Queue, Ref, Result, Semaphore, Stream, SubscriptionRef } from "effect"
-import { max } from "effect/BigInt"
+import { max, min } from "effect/BigInt"
 import { keccak256, stringToHex } from "viem/utils"
 import { type Checkpoint, QuorumCertificate } from "../domain/Checkpoint.ts"
 import { type Address, Bytes32, type HexBytes, toAddress, toHex32, TransactionHash } from "../domain/Hash.ts"
@@ -21,10 +21,21 @@ import { CheckpointRegistered, type L1Event, L1Position, ValidatorSetChanged } f
 import { TransactionRefused } from "../chains/l1/L1.ts"
 import { checkCertificate } from "./Certificates.ts"
 import { eventOf } from "../chains/l1/EventDecoder.ts"
+import { payeeOf } from "../domain/contracts/Vault.ts"
+import type { L1Fork } from "../domain/fees/ForkGas.ts"
+import { storageGas } from "../domain/fees/StorageGas.ts"
 import { baseFeeOf, errorOf, execute } from "./ModelExecution.ts"
 import { ModelMempool, type Waiting } from "./ModelMempool.ts"
 import { modelProofSystems } from "./ModelProofs.ts"
 import { hashOf, type ModelCall, modelGas, type ModelTransaction, transactionOf } from "./ModelTransaction.ts"
+
+/** Tips that do not follow the base fee, in wei per gas. */
+export interface ModelTips {
+  /** What providers suggest. */
+  readonly suggested: bigint
+  /** The least that builders take. */
+  readonly wanted: bigint
+}
 
 export interface ModelChainOptions {
   /** What tells this chain's blocks from another's. */
@@ -51,7 +62,12 @@ export interface ModelChainOptions {
   readonly relay: boolean
   /** The base fee in a price of gas. The rest is the tip. */
   readonly baseFeeOf: (gasPrice: bigint) => bigint
+  /** Default: providers suggest the rest of the price of gas, and builders want a fee cap that covers it. */
+  readonly tips?: ModelTips | undefined
+  /** A call's gas without the storage that it creates in the vault. */
   readonly gas: typeof modelGas
+  /** The fork whose prices that storage has. */
+  readonly fork: L1Fork
   /** The systems whose proofs L1 takes at first (ST-3). */
   readonly proofSystems: ReadonlyArray<keyof typeof modelProofSystems>
   /** What is called in the block of the deployment. */
@@ -71,6 +87,7 @@ export const defaultModelChain = {
   relay: false,
   baseFeeOf,
   gas: modelGas,
+  fork: "Osaka",
   proofSystems: ["groth16"],
   first: []
 } satisfies Partial<ModelChainOptions>
@@ -91,7 +108,7 @@ export interface ModelBlock {
   readonly hash: Bytes32
   /** L1 time in seconds. */
   readonly timestamp: bigint
-  /** What its transactions paid per gas, in wei: the base fee and the tip. */
+  /** The usual price of gas, in wei. Each transaction pays the base fee and its own tip. */
   readonly gasPrice: bigint
   readonly baseFee: bigint
   readonly transactions: ReadonlyArray<Mined>
@@ -102,6 +119,8 @@ export interface ModelBlock {
   readonly nonces: ReadonlyMap<Address, number>
   /** What each account has paid for gas since the first block, in wei. */
   readonly paid: ReadonlyMap<Address, bigint>
+  /** What claims have paid to each account since then. */
+  readonly received: ReadonlyMap<Address, bigint>
 }
 
 /** Where blocks are made from. */
@@ -155,7 +174,12 @@ export class ModelChain extends Context.Service<ModelChain, {
   /** Whether a transaction waits in the mempool. */
   readonly waits: (hash: TransactionHash) => Effect.Effect<boolean>
   readonly gasPrice: Ref.Ref<bigint>
-  /** That price as base fee and tip. */
+  readonly tips: Ref.Ref<ModelTips | undefined>
+  /** What an account had before any gas or claim, in wei. Bonds and deposits do not come out of it. */
+  readonly fundsOf: (account: Address) => Ref.Ref<bigint>
+  readonly balanceIn: (block: ModelBlock, account: Address) => bigint
+  readonly fork: L1Fork
+  /** The base fee, and the suggested tip. */
   readonly gasMarket: Effect.Effect<GasMarket>
 
   /** Makes a block now, with what waits. */
@@ -170,6 +194,15 @@ export class ModelChain extends Context.Service<ModelChain, {
   /** Makes a block in which the contracts do what no call makes them do: for what would take weeks to come about. */
   readonly amend: (change: (state: State, timestamp: bigint) => Outcome<State>) => Effect.Effect<void>
 }>()("lignum/simulation/ModelChain") {}
+
+const usualFunds = 10n ** 24n
+
+const tipOf = ({ maxFeePerGas, maxPriorityFeePerGas }: ModelTransaction, baseFee: bigint): bigint =>
+  min(maxPriorityFeePerGas, maxFeePerGas - baseFee)
+
+const add = (sums: Map<Address, bigint>, account: Address, amount: bigint): void => {
+  sums.set(account, (sums.get(account) ?? 0n) + amount)
+}
 
 const hashOfName = remembered((name: string) => Bytes32.make(keccak256(stringToHex(name))), String)
 
@@ -202,7 +235,8 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       stateUpdateAt: deployedAt
     }),
     nonces: new Map(),
-    paid: new Map()
+    paid: new Map(),
+    received: new Map()
   }
   const at = new L1Position({ block: deployed.number, blockHash: deployed.hash, timestamp: deployed.timestamp, transaction: TransactionHash.make(toHex32(0n)) })
   const noCertificate = new QuorumCertificate({ signature: "0x", signers: 0n })
@@ -224,6 +258,8 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   ])
   const writer = yield* Semaphore.make(1)
   const gasPrice = yield* Ref.make(options.gasPrice)
+  const tips = yield* Ref.make(options.tips)
+  const funds = new Map<Address, Ref.Ref<bigint>>()
   const work = yield* Queue.sliding<void>(1)
   const pool = new ModelMempool()
   /** The block of each transaction. */
@@ -235,35 +271,54 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
   const signatureHolds = ({ registry: { epoch } }: State) => ({ certificate, checkpoint }: Extract<ModelCall, { readonly kind: "checkpoint" }>): boolean =>
     Result.isSuccess(checkCertificate(sets.get(epoch) ?? validators, { chainId, registry: modelContracts.registry, epoch }, checkpoint, certificate))
 
+  const fundsOf = (account: Address): Ref.Ref<bigint> => {
+    if (!funds.has(account)) funds.set(account, Ref.makeUnsafe(usualFunds))
+    return funds.get(account)!
+  }
+  const balanceIn = ({ paid, received }: Pick<ModelBlock, "paid" | "received">, account: Address): bigint =>
+    Ref.getUnsafe(fundsOf(account)) + (received.get(account) ?? 0n) - (paid.get(account) ?? 0n)
+
+  /** The transactions whose fee caps suffice, of those that were sent by a time. */
+  const paying = (parent: ModelBlock, price: bigint, sentBy = Infinity): ReadonlyArray<Waiting> =>
+    pool.candidates(noncesAfter(parent), Ref.getUnsafe(tips) === undefined ? price : options.baseFeeOf(price), sentBy)
+
   /** Another block with these transactions, in this order; those whose nonce is not next are left out. */
   const build = (
-    { gasPrice, hash, parent, timestamp }: Ground,
+    { gasPrice: usualPrice, hash, parent, timestamp }: Ground,
     candidates: ReadonlyArray<Pick<Waiting, "hash" | "transaction">>
   ): ModelBlock => {
     let { state } = parent
     const number = parent.number + 1
-    const baseFee = options.baseFeeOf(gasPrice)
+    const baseFee = options.baseFeeOf(usualPrice)
     const [nonces, paid] = [new Map(parent.nonces), new Map(parent.paid)]
+    const received = new Map(parent.received)
     const events: Array<L1Event> = []
     const transactions: Array<Mined> = []
     for (const { hash: name, transaction } of candidates) {
       const { call, nonce, sender } = transaction
       if (nonce !== (nonces.get(sender) ?? 0)) continue
+      if (balanceIn({ paid, received }, sender) < transaction.gas * transaction.maxFeePerGas) continue
       const done = execute(state, call, sender, { timestamp, baseFee }, signatureHolds(state))
       const isLate = Result.isSuccess(done) && done.success.effects.some(({ _tag }) => _tag === "AlreadyProven")
       if (options.relay && call.kind === "update" && (isLate || Result.isFailure(done))) continue
       nonces.set(sender, nonce + 1)
+      let gasUsed = options.gas(call, isLate)
       if (Result.isSuccess(done)) {
+        // No call of the model runs out of gas.
+        gasUsed = min(gasUsed + storageGas(options.fork, state.vault, done.success.effects), max(gasUsed, transaction.gas))
         state = done.success.state
         const position = new L1Position({ block: number, blockHash: hash, timestamp, transaction: name })
-        for (const emission of done.success.effects) events.push(...eventOf(emission, position))
+        for (const emission of done.success.effects) {
+          events.push(...eventOf(emission, position))
+          if (emission._tag === "Claimed") add(received, payeeOf(state.vault, emission.account), emission.amount)
+        }
       }
-      const gasUsed = options.gas(call, isLate)
+      const gasPrice = baseFee + tipOf(transaction, baseFee)
       const cost = gasUsed * gasPrice
-      paid.set(sender, (paid.get(sender) ?? 0n) + cost)
+      add(paid, sender, cost)
       transactions.push({ hash: name, transaction, error: Result.isFailure(done) ? errorOf(done.failure) : undefined, gasUsed, paid: cost })
     }
-    return { number, hash, timestamp, gasPrice, baseFee, transactions, events, state, nonces, paid }
+    return { number, hash, timestamp, gasPrice: usualPrice, baseFee, transactions, events, state, nonces, paid, received }
   }
 
   /** Makes a block now, if it would hold anything or is to be made all the same. */
@@ -272,8 +327,10 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       const now = yield* Clock.currentTimeMillis
       const parent = yield* head
       const price = yield* Ref.get(gasPrice)
-      const chosen = pool.candidates(noncesAfter(parent), price, now - Duration.toMillis(options.inclusionDelay))
+      const wanted = (yield* Ref.get(tips))?.wanted ?? 0n
+      const chosen = paying(parent, price, now - Duration.toMillis(options.inclusionDelay))
         .filter(({ transaction }) => transaction.maxPriorityFeePerGas >= options.leastTip)
+        .filter(({ transaction }) => tipOf(transaction, options.baseFeeOf(price)) >= wanted)
       if (chosen.length === 0 && !evenIfEmpty) return
       const timestamp = max(BigInt(Math.floor(now / 1_000)), parent.timestamp + 1n)
       const block = build({ parent, timestamp, gasPrice: price, hash: nameOf(parent.number + 1) }, chosen)
@@ -311,11 +368,11 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       return build({ parent, timestamp, gasPrice: price, hash: nameOf(parent.number + 1) }, held)
     })
   const pending = Effect.gen(function*() {
-    return yield* being(pool.candidates(noncesAfter(yield* head), yield* Ref.get(gasPrice), Number.POSITIVE_INFINITY))
+    return yield* being(paying(yield* head, yield* Ref.get(gasPrice)))
   })
   const pendingFor = Effect.fnUntraced(function*(account: Address) {
     const sentBy = (yield* Clock.currentTimeMillis) - Duration.toMillis(options.visibleAfter)
-    const all = pool.candidates(noncesAfter(yield* head), yield* Ref.get(gasPrice), Number.POSITIVE_INFINITY)
+    const all = paying(yield* head, yield* Ref.get(gasPrice))
     return yield* being(all.filter(({ since, transaction }) => since <= sentBy || transaction.sender === account))
   })
 
@@ -330,14 +387,17 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
     attempt: (call, sender, behind) =>
       Effect.map(
         behind === "pending" ? pendingFor(sender) : being([]),
-        (block) => Result.map(execute(block.state, call, sender, block, signatureHolds(block.state)), ({ effects }) => ({ gas: options.gas(call), effects }))
+        (block) =>
+          Result.map(execute(block.state, call, sender, block, signatureHolds(block.state)), ({ effects }) => {
+            return { gas: options.gas(call) + storageGas(options.fork, block.state.vault, effects), effects }
+          })
       ),
     send: Effect.fnUntraced(function*(raw) {
       const hash = hashOf(raw)
       const parent = yield* head
       if (places.has(hash) || pool.has(hash)) return
       const transaction = transactionOf(raw)
-      const reason = pool.refusalOf(transaction, noncesAfter(parent))
+      const reason = pool.refusalOf(transaction, noncesAfter(parent), balanceIn(parent, transaction.sender))
       if (reason !== undefined) return yield* new TransactionRefused({ reason })
       pool.add({ hash, transaction, since: yield* Clock.currentTimeMillis })
       yield* Queue.offer(work, undefined)
@@ -351,7 +411,14 @@ const make = Effect.fnUntraced(function*(options: ModelChainOptions) {
       }),
     waits: (hash) => Effect.sync(() => pool.has(hash)),
     gasPrice,
-    gasMarket: Effect.map(Ref.get(gasPrice), (price) => ({ baseFee: options.baseFeeOf(price), priorityFee: price - options.baseFeeOf(price) })),
+    tips,
+    fundsOf,
+    balanceIn,
+    fork: options.fork,
+    gasMarket: Effect.zipWith(Ref.get(gasPrice), Ref.get(tips), (price, fixed) => {
+      const usual = { baseFee: options.baseFeeOf(price), priorityFee: price - options.baseFeeOf(price) }
+      return fixed === undefined ? usual : { ...usual, priorityFee: fixed.suggested }
+    }),
     mine: produce(true),
     reorg: (depth, keep) =>
       writer.withPermit(SubscriptionRef.update(chain, (blocks) => {

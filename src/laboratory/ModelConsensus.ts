@@ -46,7 +46,7 @@ export class ModelConsensus extends Context.Service<ModelConsensus, {
 /** Sends a call with an account's next nonce, at a price that every block takes. */
 export const sendAs = Effect.fnUntraced(function*(sender: Address, call: ModelCall) {
   const chain = yield* ModelChain
-  const price = 10n * (yield* Ref.get(chain.gasPrice))
+  const price = 10n * (yield* Ref.get(chain.gasPrice)) + ((yield* Ref.get(chain.tips))?.wanted ?? 0n)
   const nonce = nonceIn(yield* chain.pending, sender)
   const raw = rawOf(new ModelTransaction({ sender, nonce, gas: modelGas(call), maxFeePerGas: price, maxPriorityFeePerGas: price, call }))
   yield* Effect.orDie(chain.send(raw))

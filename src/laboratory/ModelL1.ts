@@ -11,6 +11,7 @@ import { hasPetitioned } from "../domain/contracts/Petition.ts"
 import { observe } from "../domain/contracts/Settlement.ts"
 import { CallRefused, L1, type L1Block, L1Unavailable, mapRequests, type SignedTransaction, TransactionForeign, TransactionRefused } from "../chains/l1/L1.ts"
 import { type BlockTag, DryRuns, nextTurn } from "../chains/l1/PendingBlock.ts"
+import { payeeOf } from "../domain/contracts/Vault.ts"
 import { deploymentBlock, type ModelBlock, ModelChain, modelContracts, nonceIn } from "./ModelChain.ts"
 import { keysOnL1, modelProofSystems, modelSystemOf, modelVerifyingKeys } from "./ModelProofs.ts"
 import { modelSnapshot } from "./ModelSnapshot.ts"
@@ -35,7 +36,7 @@ export class ModelLine extends Context.Service<ModelLine, {
   readonly cut: Ref.Ref<boolean>
   /** Every transaction that was sent and acknowledged, as often as it was sent. */
   readonly sent: Ref.Ref<ReadonlyArray<TransactionHash>>
-  /** What the account had before it paid for any gas, in wei. */
+  /** What the account had before any gas or claim, in wei. */
   readonly funds: Ref.Ref<bigint>
 }>()("lignum/simulation/ModelLine") {}
 
@@ -56,7 +57,7 @@ const make = Effect.fnUntraced(function*(account: Address) {
     loses: yield* Ref.make(false),
     cut: yield* Ref.make(false),
     sent: yield* Ref.make<ReadonlyArray<TransactionHash>>([]),
-    funds: yield* Ref.make(10n ** 24n)
+    funds: chain.fundsOf(account)
   })
 
   const disturbed = (question: Question): Effect.Effect<void> =>
@@ -125,7 +126,8 @@ const make = Effect.fnUntraced(function*(account: Address) {
     recentGas: Effect.succeed(noSamples),
     nextNonce,
     pendingNonce: chain.pendingNonce(account),
-    balance: Effect.zipWith(Ref.get(line.funds), chain.head, (funds, { paid }) => funds - (paid.get(account) ?? 0n)),
+    balance: Effect.map(chain.head, (head) => chain.balanceIn(head, account)),
+    payee: Effect.map(chain.head, ({ state }) => payeeOf(state.vault, account)),
     useOf: (nonce) =>
       Effect.map(
         chain.blocks,

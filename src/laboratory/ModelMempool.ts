@@ -40,8 +40,9 @@ export class ModelMempool {
   }
 
   /** Why it refuses a transaction, in geth's words. */
-  refusalOf(transaction: ModelTransaction, nonceOf: NonceOf): string | undefined {
+  refusalOf(transaction: ModelTransaction, nonceOf: NonceOf, balance: bigint): string | undefined {
     if (transaction.nonce < nonceOf(transaction.sender)) return "nonce too low"
+    if (balance < transaction.gas * transaction.maxFeePerGas) return "insufficient funds for gas * price + value"
     const rival = this.#waiting.find((each) => sharesNonce(each.transaction, transaction))?.transaction
     return rival === undefined || outbids(transaction, rival) ? undefined : "replacement transaction underpriced"
   }

@@ -273,6 +273,8 @@ export class L1 extends Context.Service<L1, {
   readonly turn: Effect.Effect<Turn, L1Unavailable>
   /** The commitment that L1 compares a redundant proof with, by the update's last block. Zero if L1 accepts none (RW-4). */
   readonly redundancyClaim: (to: BlockHash) => Effect.Effect<bigint, L1Unavailable>
+  /** The address that a claim of this node's credit pays. */
+  readonly payee: Effect.Effect<Address, L1Unavailable>
   readonly reputationOf: (account: Address) => Effect.Effect<Reputation, L1Unavailable>
   readonly totalReputation: Effect.Effect<bigint, L1Unavailable>
   /** The state of the fee signal and this node's position in it, as of one block (FM-3). */

@@ -6,6 +6,7 @@ import { BlockNumber } from "../Amount.ts"
 import { ether } from "../Ether.ts"
 import { Address } from "../Hash.ts"
 import { Difference, explainDifference } from "../contracts/Audit.ts"
+import { forkGas } from "../fees/ForkGas.ts"
 import { kind } from "./Kind.ts"
 
 export const prepareUpgrade = "Get the new key folder from the rollup's team, add it to `proving.keys` beside the present one, and " +
@@ -13,6 +14,8 @@ export const prepareUpgrade = "Get the new key folder from the rollup's team, ad
 
 const askForKeys = "Ask the rollup's team which proving keys and which version of lignum to use. Add new keys to `proving.keys`, " +
   "and restart the node. Until then, this node settles nothing."
+
+const debtsAtOneGwei = ether(64n * forkGas.Amsterdam.debt * 10n ** 9n)
 
 export const chainConditions = {
   L1Unavailable: kind({
@@ -72,6 +75,17 @@ export const chainConditions = {
       `the rollup's settlement fund holds ${ether(holds, needed)}, ` +
       `and a full update takes ${ether(needed, holds)} at the present base fee`,
     cure: () => "Ask the rollup's team to pay in: `lignum post` does while its account has ether. Any account can call `fundSettlement()` on the vault."
+  }),
+  VaultShort: kind({
+    severity: "warning",
+    after: "5 minutes",
+    meaning: "The vault lacks prover fees of blocks that wait. An update records them as debts, and no fund refunds that gas.",
+    facts: { lacks: Schema.BigIntFromString },
+    message: ({ lacks }, { many }) =>
+      `the vault lacks at least ${ether(lacks)} for the ${many} that wait, so an update would pay for recording debts`,
+    cure: () =>
+      "Ask the rollup's team to pay: `lignum post` does, and any account can call `fund()` on the vault. " +
+      `To settle anyway, raise \`settling.maxLoss\`. Under Amsterdam, 64 debts cost ${debtsAtOneGwei} for each gwei of the gas price.`
   }),
   SuccessorNamed: kind({
     severity: "warning",

@@ -14,6 +14,15 @@ const fundAccount = (account: string): string =>
 /** The account that sends. A hold does not know it, so the outbox adds it. */
 const sender = { account: Schema.optionalKey(Address) }
 
+/** The prover's unclaimed credit, if it has any. */
+const unclaimed = { credit: Schema.optionalKey(Schema.BigIntFromString) }
+
+const withCredit = (message: string, credit: bigint | undefined): string =>
+  credit === undefined ? message : `${message}; the vault holds ${ether(credit)} for this prover`
+
+const claimHint = (credit: bigint | undefined): string =>
+  credit === undefined ? "" : " The node claims its credit by itself if that pays this account, and is worth its gas."
+
 export const sendingConditions = {
   BudgetSpent: kind({
     severity: "blocking",
@@ -109,17 +118,18 @@ export const sendingConditions = {
     severity: "blocking",
     expires: "2 minutes",
     meaning: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs.",
-    facts: { ...alarmingHolds.AccountEmpty, ...sender },
-    message: (facts) => `the next transaction waits: ${explainHold({ _tag: "AccountEmpty", ...facts })}`,
-    cure: ({ account }) => fundAccount(account ?? "the node's account, which `lignum balance` shows")
+    facts: { ...alarmingHolds.AccountEmpty, ...sender, ...unclaimed },
+    message: (facts) => withCredit(`the next transaction waits: ${explainHold({ _tag: "AccountEmpty", ...facts })}`, facts.credit),
+    cure: ({ account, credit }) => fundAccount(account ?? "the node's account, which `lignum balance` shows") + claimHint(credit)
   }),
   AccountLow: kind({
     severity: "warning",
     meaning: "The account that pays for L1's gas can soon pay for no more updates.",
     /** The balance is in wei. */
-    facts: { account: Address, balance: Schema.BigIntFromString, updates: Schema.Int },
-    message: ({ account, balance, updates }) => `the account ${account} has ${ether(balance)} left, enough for the gas of about ${countOf(updates, "update")}`,
-    cure: ({ account }) => `Send ether to ${account}.`
+    facts: { account: Address, balance: Schema.BigIntFromString, updates: Schema.Int, ...unclaimed },
+    message: ({ account, balance, credit, updates }) =>
+      withCredit(`the account ${account} has ${ether(balance)} left, enough for the gas of about ${countOf(updates, "update")}`, credit),
+    cure: ({ account, credit }) => `Send ether to ${account}.${claimHint(credit)}`
   }),
   StoredTransactionForeign: kind({
     severity: "warning",

@@ -37,6 +37,10 @@ interface ForkGas {
   readonly unmergedBlock: bigint
   /** L1 stores a checkpoint that an update passes without ending there (ST-9). */
   readonly passedCheckpoint: bigint
+  /** What a payee adds if the vault has no storage for it yet. */
+  readonly newPayee: bigint
+  /** What a block adds if the vault lacks its fees, and records a debt (RW-9). */
+  readonly debt: bigint
   /** What the settlement fund adds to an update. */
   readonly fund: bigint
   /**
@@ -57,6 +61,8 @@ export const forkGas: Readonly<Record<L1Fork, ForkGas>> = {
     honkProof: { update: 796_000n, lost: 361_000n },
     unmergedBlock: 8_400n,
     passedCheckpoint: 31_000n,
+    newPayee: 17_100n,
+    debt: 22_000n,
     fund: 21_000n,
     booking: 48_000n,
     posting: { checkpoint: 210_000n, payment: 35_400n, deposit: 37_100n }
@@ -70,6 +76,8 @@ export const forkGas: Readonly<Record<L1Fork, ForkGas>> = {
     honkProof: { update: 796_000n, lost: 578_000n },
     unmergedBlock: 8_400n,
     passedCheckpoint: 119_000n,
+    newPayee: 110_000n,
+    debt: 110_000n,
     fund: 35_000n,
     booking: 150_000n,
     posting: { checkpoint: 307_500n, payment: 42_700n, deposit: 44_400n }

@@ -8,7 +8,7 @@
 import { Result } from "effect"
 import type { TransactionHash } from "../Hash.ts"
 import type { Hold, OutboxActivity } from "./Activity.ts"
-import { type Bid, bidFor, cancellationBid, type Funds, type NoBid, savesLastRaises, type SenderLimits } from "./Bid.ts"
+import { type Bid, bidFor, cancellationBid, type Funds, marketWithin, type NoBid, savesLastRaises, type SenderLimits } from "./Bid.ts"
 import { countedCost, type Outcome, restOf, type Spending } from "./Budget.ts"
 import { type Fees, type GasPolicy, isLossLimit, type PriceBound, priceLimit, stopLoss, worthLimit } from "./GasPolicy.ts"
 import type { Outgoing, OutgoingKind } from "./Outgoing.ts"
@@ -119,7 +119,36 @@ export const firstOffer = (
   if (pendingNonce > nextNonce) return Result.fail({ _tag: "ForeignTransaction", nonce: nextNonce })
   const rest = restOf(kind, spendings, now, facts.retriedAt)
   if (rest !== undefined) return Result.fail(rest)
-  return bidFor(policy, facts, { gas, bound: boundOf(policy, weight, overdue) })
+  const bound = boundOf(policy, weight, overdue)
+  const low = lowOffer(policy, facts, weight, bound)
+  return low === undefined ? bidFor(policy, facts, { gas, bound }) : Result.succeed(low)
+}
+
+/** The settlement fund refunds an eighth beyond the base fee (RW-11). */
+const lowTipAt = (policy: OutboxPolicy, baseFee: bigint): bigint =>
+  marketWithin(policy, { baseFee, priorityFee: baseFee / 8n }).priorityFee
+
+/**
+ * An offer with a low tip, for an update that would make a loss at the suggested one. Builders often take less than
+ * providers suggest. If they do not, the offer holds the nonce, so it is made only if its replacement fits all limits.
+ * The highest affordable tip would leave no room for that raise, and would give all the pay to the builder.
+ */
+const lowOffer = (policy: OutboxPolicy, facts: AccountFacts, weight: Weight, bound: PriceBound): Bid | undefined => {
+  const { gas, kind, worth } = weight
+  const { baseFee, priorityFee } = marketWithin(policy, facts.market)
+  if (kind !== "update" || worth === null || gas * (baseFee + priorityFee) <= worth) return undefined
+  const market = { ...facts.market, priorityFee: lowTipAt(policy, baseFee) }
+  if (market.priorityFee >= priorityFee) return undefined
+  const low = Result.getOrUndefined(bidFor(policy, { ...facts, market }, { gas, bound }))
+  const replacement = low && bidFor(policy, facts, { gas, bound: boundOf(policy, weight, true) }, low.fees)
+  return replacement && Result.isSuccess(replacement) ? low : undefined
+}
+
+/** Recognises such an offer by its fees, so also after a restart or a change of the base fee. */
+const isLowOffer = (policy: OutboxPolicy, facts: AccountFacts, fees: Fees): boolean => {
+  const { baseFee, priorityFee } = marketWithin(policy, facts.market)
+  const tip = fees.maxPriorityFeePerGas
+  return tip <= lowTipAt(policy, fees.maxFeePerGas - tip) && tip < priorityFee && lowTipAt(policy, baseFee) < priorityFee
 }
 
 /** Everything that the next step follows from. */
@@ -229,7 +258,8 @@ const replace = (situation: Situation): Step => {
   const because = "L1 did not include it for less"
   if (cancelled || Result.isFailure(call)) return cancel(situation, because)
   const gas = call.success
-  const bound = boundOf(policy, { gas, kind, worth, mustPay }, overdue)
+  // If a low offer waited for the patience, rivals would send their updates too.
+  const bound = boundOf(policy, { gas, kind, worth, mustPay }, overdue || isLowOffer(policy, account, fees))
   return Result.match(bidFor(policy, account, { gas, bound }, fees), {
     onSuccess: (bid): Step => ({ _tag: "Sign", undo: false, because, ...bid }),
     onFailure: (hold) => withoutReplacement(situation, hold)

@@ -32,8 +32,9 @@ export interface SpendingFacts extends UpdateRule {
   readonly merges: boolean
   readonly workers: number
   readonly provers: number
-  /** The milliseconds of this node's usual proof. Undefined before its first one. */
-  readonly usualTime: number | undefined
+  readonly hasProven: boolean
+  /** The milliseconds of this node's usual proof. Before its first one, those that its manifest states. */
+  readonly usualTime: number
   readonly losses: Pick<Losses, "affords">
   readonly unblocksAtLoss: boolean
 }
@@ -88,7 +89,7 @@ export class Spending {
 
   /** Whether settlement waits for this block, and only a purchase would end that. */
   #blocksTip({ from, kind, to }: Atom): boolean {
-    const { earnings, gap, patience, stepAfter, usualTime = 0 } = this.#facts
+    const { earnings, gap, patience, stepAfter, usualTime } = this.#facts
     if (kind !== "block" || to !== gap) return false
     const state = stepAfter(from)?.state
     const wait = state === "claimed" ? patience + claimBelievedFor * usualTime : patience
@@ -140,10 +141,10 @@ export class Spending {
 
   /** A step's block, and the merge or the proof for L1 that it adds. Running work counts, because it may not be paid for yet. */
   #costOf({ from, state, to }: Step): bigint {
-    const { blocksPerUpdate, earnings, merges, tip, usualTime } = this.#facts
+    const { blocksPerUpdate, earnings, hasProven, merges, tip } = this.#facts
     const priceOf = (kind: string): bigint | undefined => this.#likely(this.#productOf(kind, to))
     // Unknown prices are guessed high. But a command that has proven without asking for money does not charge.
-    const block = priceOf("block") ?? (usualTime === undefined ? earnings.unpledgedPay(to) : 0n)
+    const block = priceOf("block") ?? (hasProven ? 0n : earnings.unpledgedPay(to))
     const proof = state === "proven" || state === "claimed" ? 0n : block
     if (from === tip || from % blocksPerUpdate === 0) return proof + (priceOf("submission") ?? 2n * block)
     return merges ? proof + (priceOf("merge") ?? block) : proof

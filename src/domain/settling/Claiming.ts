@@ -2,6 +2,7 @@
  * What becomes of this node's own credit (RW-5, ND-5).
  */
 import { Schema } from "effect"
+import { min } from "effect/BigInt"
 import { ether } from "../Ether.ts"
 import { explainObstacle, Obstacle } from "../outbox/Obstacle.ts"
 
@@ -12,6 +13,31 @@ export const usualClaim = 5n * 10n ** 16n
 
 /** A node claims only a credit of so many times the cost of the claim. */
 export const usualClaimGasShare = 20n
+
+/** The account that pays for gas, while it needs ether and a claim would pay it. */
+export interface GasAccount {
+  readonly balance: bigint
+  /** For how many updates it has the gas. Infinite unless those are few. */
+  readonly updatesLeft: number
+}
+
+/** L1 wants the balance for an update's gas limit at its fee cap, which is about 2.4 times its cost. */
+const lastUpdates = 3
+
+/**
+ * The most that a claim may cost, or undefined if none is due. A prover pays its gas at once, and gets its refund only
+ * with a claim. So an account that waited for `claimAtLeast` could run dry beside its own profit.
+ */
+export const claimWorth = (
+  claimable: bigint,
+  policy: { readonly claimAtLeast: bigint; readonly claimGasShare: bigint },
+  account: GasAccount | undefined
+): bigint | undefined => {
+  const { claimAtLeast, claimGasShare } = policy
+  if (account === undefined) return claimable < claimAtLeast ? undefined : claimable / claimGasShare
+  // The balance must cover the gas limit, which is a fifth above the estimate.
+  return min(claimable / (account.updatesLeft <= lastUpdates ? 2n : claimGasShare), account.balance * 5n / 6n)
+}
 
 /** Amounts are in wei. */
 export const Claiming = Schema.Union([

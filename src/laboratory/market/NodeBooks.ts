@@ -6,7 +6,6 @@ import { refundDue, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { forkGas, paidCheckpointGas } from "../../domain/fees/ForkGas.ts"
 import type { ModelBlock } from "../ModelChain.ts"
 import { headerIn, type ModelRollup } from "../ModelLedger.ts"
-import { modelGas } from "../ModelTransaction.ts"
 import type { Operator } from "../Simulation.ts"
 import { Books, type Outcome } from "./Books.ts"
 import type { Group, Market } from "./Market.ts"
@@ -38,7 +37,7 @@ const postL1Block = (
   }
   for (const { error, paid, transaction: { call, sender } } of block.transactions) {
     // The model has rough gas for the rollup's own calls, and pays the prover fees without a transaction.
-    const costOf = (gas: bigint): bigint => gas * paid / modelGas(call)
+    const costOf = (gas: bigint): bigint => gas * block.gasPrice
     if (call.kind === "checkpoint") books.checkpoint(costOf(paidCheckpointGas(market.gas.fork)))
     if (call.kind === "fundSettlement") books.checkpoint(costOf(forkGas[market.gas.fork].posting.deposit))
     if (nodes.some(({ operator }) => operator.account === sender)) books.post(sender, "gas", second, paid)

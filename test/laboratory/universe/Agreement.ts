@@ -14,6 +14,7 @@ import { ProverPool } from "../../../src/prover/roles/pool/ProverPool.ts"
 import { AuditorOptions, RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
 import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
 import { TreePlanner } from "../../../src/prover/roles/planner/TreePlanner.ts"
+import { followsFromLimits } from "./AlarmChecks.ts"
 import { eventsIn } from "./ChainChecks.ts"
 import { duties } from "./Duties.ts"
 import { disagreesOnProofs, type Plan } from "./Plan.ts"
@@ -116,7 +117,8 @@ const settler: Part = Effect.fnUntraced(function*(truth) {
   const updates = ownTransactions(truth).flatMap(({ error, transaction: { call } }) =>
     call.kind === "update" && error === undefined ? [call.update.statement.to.number] : []
   )
-  const balance = (yield* Ref.get(node.operator.line.funds)) - (head.paid.get(node.operator.account) ?? 0n)
+  const { account, line } = node.operator
+  const balance = (yield* Ref.get(line.funds)) + (head.received.get(account) ?? 0n) - (head.paid.get(account) ?? 0n)
   return {
     ...!hasMet(truth, "Kill", "Crash", "LedgerBreaks", "Reorg") &&
       { "last update": [status.lastSettled, updates.at(-1) ?? null] },
@@ -152,8 +154,9 @@ const auditor: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
   } as const
 })
 
-const alarms: Part = ({ node }) => {
+const alarms: Part = ({ node, run }) => {
   const on = node.staleAlarms.filter(({ cause }) => !node.script?.leaves.includes(cause._tag))
+    .filter(({ cause }) => !followsFromLimits(run.plan, node.prover, cause._tag))
     .map(({ cause, message }) => `${cause._tag}: ${message}`)
   return Effect.succeed({ on: [on.join("; "), ""] })
 }

@@ -4,6 +4,7 @@
  */
 import type { Alarm } from "../../../src/domain/Alarm.ts"
 import type { ConditionCode } from "../../../src/domain/Condition.ts"
+import { mustRecover } from "./Economy.ts"
 import { endOf, type Fault, type FaultOf, faultsOf, hits, type LedgerFault, type Plan, type ProverFault, type ProviderFault } from "./Plan.ts"
 
 /** A node and its surroundings at one moment. Times are in seconds. */
@@ -78,12 +79,19 @@ const isOfKind = (fault: Fault, kind: Explanation["by"][number]): boolean => {
   return fault._tag === kind || ("how" in fault && fault.how === kind)
 }
 
+/** Whether an operator's own limits explain an alarm. It may then outlast the run. */
+export const followsFromLimits = (plan: Plan, prover: number, code: ConditionCode): boolean => {
+  const { allowance, funds } = plan.provers[prover]!
+  return code === "LossAllowanceLow" ? allowance < 100 : funds !== undefined && ["AccountLow", "AccountEmpty"].includes(code)
+}
+
 const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { cause }: Alarm): boolean => {
   const recently = ({ by, lingers }: Explanation) =>
     plan.faults.some((fault) =>
       hits(fault, prover) && by.some((kind) => isOfKind(fault, kind)) && fault.at <= now &&
       now <= endOf(fault) + lingers
     )
+  if (followsFromLimits(plan, prover, cause._tag)) return true
   if (cause._tag === "ProofBudgetSpent") return plan.provers[prover]!.budget !== undefined
   if (cause._tag === "SettlingStalled") {
     const stalls = now - stallsSince >= minute || now - stalledUntil <= minute
@@ -184,7 +192,7 @@ export const unnamedFault = (moment: Moment): string | undefined => {
     .some((fault) => fault._tag === "ClockJump" && Math.abs(fault.by) >= minute && isOutvoted(fault))
   if (isClockOff && lacks(["ClockOff"])) return "its clock has been wrong for three minutes, and it has no alarm ClockOff"
   // A node need not notice a fault of a part that it has no work for.
-  const [fault] = now - stallsSince > 10 * minute ? soleFaults(moment, 10 * minute) : []
+  const [fault] = now - stallsSince > 10 * minute && mustRecover(plan) ? soleFaults(moment, 10 * minute) : []
   // Rows that a node deletes make room in its database, which then works for a while on a full disk.
   if (fault?._tag === "DiskFull" && now - storedAt < 3 * minute) return undefined
   const [kind, codes] = blame.find(([kind]) => fault !== undefined && isOfKind(fault, kind)) ?? []
@@ -196,5 +204,5 @@ export const needlessStall = (moment: Moment): string | undefined => {
   const { now, plan, stallsSince } = moment
   const [fault] = now - stallsSince > 15 * minute ? soleFaults(moment, 15 * minute) : []
   const isHarmless = fault?._tag === "ParkedUpdate" || fault?._tag === "HostDown" || fault?._tag === "ClockJump"
-  return isHarmless && faultsOf(plan, "UnprovableBlock").length === 0 ? `${fault._tag} stops the tip` : undefined
+  return isHarmless && mustRecover(plan) && faultsOf(plan, "UnprovableBlock").length === 0 ? `${fault._tag} stops the tip` : undefined
 }

@@ -4,6 +4,7 @@
  */
 import { Effect, Option } from "effect"
 import type { L1, SignedTransaction } from "../../../src/chains/l1/L1.ts"
+import { forkGas } from "../../../src/domain/fees/ForkGas.ts"
 import { type ModelTransaction, modelGas, transactionOf } from "../../../src/laboratory/ModelTransaction.ts"
 import { baseFeeOf } from "../../../src/laboratory/ModelExecution.ts"
 import type { Node, Run } from "./Node.ts"
@@ -28,9 +29,11 @@ const duringDispute = ({ journal }: Run, { alarms }: Node): string | undefined =
   return `although ${dispute.message}`
 }
 
-/** A call gets a fifth more gas than it needs. */
-const wrongGas = ({ call, gas }: ModelTransaction): string | undefined =>
-  call.kind === "nothing" || gas === modelGas(call) * 12n / 10n ? undefined : `with ${gas} gas for ${modelGas(call)}`
+/** A call gets a fifth more gas than it needs, with any of the plan's provers as new payees. */
+const wrongGas = ({ plan: { economy = "Osaka", provers } }: Run, { call, gas }: ModelTransaction): string | undefined => {
+  const needs = Array.from({ length: provers.length + 2 }, (_, payees) => modelGas(call) + BigInt(payees) * forkGas[economy].newPayee)
+  return call.kind === "nothing" || needs.some((need) => gas === need * 12n / 10n) ? undefined : `with ${gas} gas for ${needs[0]}`
+}
 
 /** A first offer has the usual tip, and lets the base fee double, unless the call is not worth that. */
 const wrongFirstOffer = ({ call, maxFeePerGas, maxPriorityFeePerGas }: ModelTransaction): string | undefined => {
@@ -51,7 +54,7 @@ const wrongRaise = (next: ModelTransaction, before: ModelTransaction): string | 
 export const checkedL1 = (run: Run, node: Node, l1: L1["Service"]): L1["Service"] => {
   const { journal, plan } = run
   const wrongFirst = (signed: ModelTransaction) => {
-    const hasUsualPrice = faultsOf(plan, "FeeSpike").length === 0 && node.script === undefined
+    const hasUsualPrice = [...faultsOf(plan, "FeeSpike"), ...faultsOf(plan, "TipSpike")].length === 0 && node.script === undefined
     return duringDispute(run, node) ?? (hasUsualPrice ? wrongFirstOffer(signed) : undefined)
   }
   const check = (replaces: boolean, wrong: Rule) => ({ hash, raw }: SignedTransaction) =>
@@ -59,7 +62,7 @@ export const checkedL1 = (run: Run, node: Node, l1: L1["Service"]): L1["Service"
       const signed = transactionOf(raw)
       const { call: { kind }, gas } = signed
       node.records.signatures.push({ second: journal.now, hash, kind, gas, replaces })
-      const found = wrong(signed) ?? wrongGas(signed)
+      const found = wrong(signed) ?? wrongGas(run, signed)
       if (found !== undefined) journal.violate("limits", `${node.name} signs its ${kind} ${found}`)
     })
   return {

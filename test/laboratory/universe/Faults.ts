@@ -17,7 +17,7 @@ import type { Node, Run } from "./Node.ts"
 import { parkUpdates } from "./ParkedUpdate.ts"
 import { endOf, type Fault, type FaultOf, faultsOf, hits, isActive, suffers } from "./Plan.ts"
 import { keysAfter } from "./Upgrade.ts"
-import { usualGasPrice, type World } from "./World.ts"
+import { usualGasPrice, usualTips, type World } from "./World.ts"
 
 export const sleepUntil = ({ journal }: Run, second: number): Effect.Effect<void> =>
   Effect.suspend(() => Effect.sleep(Duration.seconds(Math.max(second - journal.now, 0))))
@@ -34,6 +34,9 @@ const adjustWorld = Effect.fnUntraced(function*({ journal, plan }: Run, nodes: R
   }
   const factor = Math.max(1, ...active("FeeSpike").map(({ factor }) => factor))
   yield* Ref.set((yield* ModelChain).gasPrice, usualGasPrice * BigInt(factor))
+  const [spike] = active("TipSpike")
+  const suggested = spike ? usualGasPrice * BigInt(spike.factor) : usualTips.suggested
+  if (plan.economy) yield* Ref.set((yield* ModelChain).tips, { suggested, wanted: spike?.wanted ? suggested : usualTips.wanted })
   yield* Ref.set((yield* ModelLedger).sick, active("LedgerOutage").length > 0)
   const partitions = active("Partition")
   const sides = new Map(nodes.map(({ name, prover }) => [name, partitions.map((each) => hits(each, prover)).join()]))
@@ -122,7 +125,7 @@ export const injectFaults = Effect.fnUntraced(function*(
       Effect.catchDefect(effect, (defect) => Effect.sync(() => journal.violate("defect", String(defect))))
     )
   for (const fault of plan.faults) yield* fork(announce(run, nodes, fault))
-  const shared = plan.faults.filter(({ _tag }) => ["FeeSpike", "LedgerOutage", "Partition"].includes(_tag))
+  const shared = plan.faults.filter(({ _tag }) => ["FeeSpike", "TipSpike", "LedgerOutage", "Partition"].includes(_tag))
   yield* fork(atEachEdge(run, shared, adjustWorld(run, nodes)))
   for (const node of nodes) {
     const own = (tag: Fault["_tag"]) => faultsOf(plan, tag).filter((fault) => hits(fault, node.prover))

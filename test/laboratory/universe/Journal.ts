@@ -12,6 +12,8 @@ export type Invariant =
   | "proofs count"
   | "limits"
   | "stranded money"
+  | "bounded loss"
+  | "working capital"
   | "progress"
   | "agreement"
   | "reports"

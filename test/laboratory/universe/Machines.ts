@@ -7,6 +7,7 @@ import type { BlockWitness } from "../../../src/domain/BlockWitness.ts"
 import type { Proof } from "../../../src/domain/Proof.ts"
 import { isProvenWith, modelVerifyingKeys } from "../../../src/laboratory/ModelProofs.ts"
 import { type ProofSystem, ProvingFailed, type SystemPart } from "../../../src/proofs/ProofSystem.ts"
+import { chargeFor, isCostly } from "./Economy.ts"
 import type { Run } from "./Node.ts"
 import { endOf, faultsOf, hadWrongVerifier, hits, isActive, type ProverFault, suffers } from "./Plan.ts"
 import type { Records } from "./Records.ts"
@@ -76,7 +77,8 @@ export class Machines {
     const hang = faultsOf(plan, "ProverHangs").findLast((fault) => {
       return hits(fault, this.#prover) && isActive(fault, journal.now)
     })
-    if (hang === undefined) return Duration.times(provingTime, plan.provers[this.#prover]!.slowness ?? 1)
+    const slowness = Math.max(plan.provers[this.#prover]!.slowness ?? 1, isCostly(plan, number) ? 4 : 1)
+    if (hang === undefined) return Duration.times(provingTime, slowness)
     return hang.forEver ? Duration.days(365) : Duration.sum(provingTime, Duration.seconds(endOf(hang) - journal.now))
   }
 
@@ -133,7 +135,8 @@ export class Machines {
       (kind !== "block" || header.number === 1 + Math.floor(fault.at / blockTime))
     )
     if (fails || (buys && suffers(plan, "ServiceDown", this.#prover, now))) return yield* refusal(kind, buys)
-    if (buys) yield* order(kind)
+    if (buys) yield* order(kind, header && chargeFor(plan, header.number))
+    if (header?.number > this.#records.settled) this.#records.paidFor.set(header.hash, header)
     if (buys && header) this.#records.bought.add(header.hash)
     const proof = yield* proving
     if (header) this.#records.finished.add(header.hash)

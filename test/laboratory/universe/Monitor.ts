@@ -10,6 +10,7 @@ import type { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import { alarmWithoutCause, needlessStall, silentStall, unnamedFault } from "./AlarmChecks.ts"
 import { workInProgress } from "./Calm.ts"
 import { beyondLimits, budgetOf, doneTwice, lostMoney } from "./ChainChecks.ts"
+import { lostOnProofs, lostOnUpdate, ranDry } from "./Economy.ts"
 import type { Invariant } from "./Journal.ts"
 import type { Node, Run } from "./Node.ts"
 import { boughtTooFar } from "./Stranded.ts"
@@ -55,7 +56,7 @@ class Monitor {
   readonly checkNodes = Effect.gen({ self: this }, function*() {
     const { journal: { entries, now, warning }, plan } = this.#run
     const firstFault = Math.min(this.#nodes[0]!.script?.since ?? Infinity, ...plan.faults.map(({ at }) => at))
-    if (warning !== undefined && warning.second < firstFault) {
+    if (warning !== undefined && warning.second < firstFault && !plan.provers.some(({ funds }) => funds)) {
       this.#report("alarm without cause", warning.text, "before any fault")
     }
     const stall = { stallsSince: this.#stall?.since ?? Infinity, stalledUntil: this.#stalledUntil }
@@ -78,6 +79,10 @@ class Monitor {
       this.#report("progress", needlessStall(moment), name)
       this.#report("defect", (yield* roleFailures).find(isDefect), name)
     }
+    for (const node of this.#nodes) {
+      this.#report("bounded loss", lostOnProofs(this.#run, node), node.name)
+      this.#report("working capital", ranDry(this.#run, node, yield* (yield* ModelChain).head), node.name)
+    }
     for (const node of this.#nodes.filter(({ prover }) => plan.provers[prover]!.buys)) {
       this.#report("stranded money", yield* boughtTooFar(this.#run, this.#nodes, node, this.#highestTip), node.name)
     }
@@ -97,7 +102,7 @@ class Monitor {
     if (found !== undefined) this.#run.journal.violate(invariant, `${about}, ${found}`)
   }
 
-  #hearBlock({ hash, number, state, transactions }: ModelBlock, blocks: ReadonlyArray<ModelBlock>): void {
+  #hearBlock({ events, hash, number, state, transactions }: ModelBlock, blocks: ReadonlyArray<ModelBlock>): void {
     this.#written[number] = hash
     for (const mined of transactions) {
       const { call, nonce, sender } = mined.transaction
@@ -112,6 +117,7 @@ class Monitor {
       const { providers } = this.#run.plan.provers[node.prover]!
       const budget = budgetOf(soFar, { account: sender, providers }, node.settings)
       this.#report("limits", beyondLimits(mined, { budget, paidInAll }, node.settings), what)
+      this.#report("bounded loss", lostOnUpdate(node, mined, events), what)
     }
   }
 
@@ -119,6 +125,7 @@ class Monitor {
     const { now } = this.#run.journal
     const tip = head.state.tip.hash
     this.#highestTip = Math.max(this.#highestTip, head.state.tip.number)
+    for (const { records } of this.#nodes) records.settled = this.#highestTip
     // A revert takes the checkpoints away, and does not end the stall.
     if (this.#stall?.tip === tip) return
     if (this.#stall !== undefined && now - this.#stall.since >= 60) this.#stalledUntil = now

@@ -19,6 +19,7 @@ import { ModelChain, modelContracts } from "../../../src/laboratory/ModelChain.t
 import type { ModelProofsOptions } from "../../../src/laboratory/ModelProofs.ts"
 import { makeOperator, type Operator, type OperatorOptions } from "../../../src/laboratory/Simulation.ts"
 import { checkedL1 } from "./Conduct.ts"
+import { allowanceOf, fundsFor, reservationPriceOf } from "./Economy.ts"
 import { type Host, makeHost } from "./Hosts.ts"
 import type { Journal } from "./Journal.ts"
 import { Machines, mergeTime } from "./Machines.ts"
@@ -83,6 +84,13 @@ const optionsOf = (plan: Plan, prover: number, machines: Machines): OperatorOpti
   programs: machines.programs,
   ...plan.secondSystem && { secondProofs: { seed: plan.seed } },
   settling: { blocksPerUpdate: plan.blocksPerUpdate },
+  ...plan.provers[prover]!.allowance !== undefined && {
+    planning: {
+      unblocksAtLoss: true,
+      lossAllowance: () => allowanceOf(plan, prover),
+      reservationPrice: Effect.succeed(plan.provers[prover]!.buys ? 0n : reservationPriceOf(plan))
+    }
+  },
   ...plan.provers[prover]!.flags && { fees: { flagging } }
 })
 
@@ -154,7 +162,8 @@ export class Node {
     )
     yield* Ref.set(operator.prover.failure, machines.end)
     const node: Node = new Node(prover, operator, run.journal, records, time)
-    const { budget, buys, twoHosts } = run.plan.provers[prover]!
+    const { budget, buys, funds, twoHosts } = run.plan.provers[prover]!
+    if (funds) yield* Ref.set(operator.line.funds, fundsFor(funds))
     // Another prover's assigned block earns nothing.
     const limits = { dailyBudget: budget ? BigInt(budget) * prices.block : ampleBudget, atLoss: run.plan.market?.assignedBlocks === true }
     if (buys) node.#purchases = yield* Effect.provideContext(openPurchases(limits), operator.ports)

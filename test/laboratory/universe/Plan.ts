@@ -3,6 +3,7 @@
  * file can hold it. Times are in seconds from the start.
  */
 import { Schema } from "effect"
+import { L1Fork } from "../../../src/domain/fees/ForkGas.ts"
 import { roleNames } from "../../../src/prover/rpc/RoleTransport.ts"
 import { eventKinds } from "./providers/InventedEvents.ts"
 
@@ -91,6 +92,12 @@ export const Fault = Schema.TaggedUnion({
   /** A rival keeps an update in L1's mempool that no builder takes. */
   ParkedUpdate: lasting,
   FeeSpike: { ...lasting, factor: between(1, 1_000_000) },
+  /** Providers suggest a tip of so many usual prices of gas. Builders want it, or take any. */
+  TipSpike: { ...lasting, factor: between(1, 40), wanted: Schema.Boolean },
+  /** The blocks of this time pay a tenth of the price. */
+  Underpriced: lasting,
+  /** The block that is made at this time takes four times as long, and a service charges more than it pays. */
+  CostlyBlock: instant,
   /** The operator sends a transaction from the node's account with a wallet. */
   WalletSends: { ...instant, ...some },
   /** The operator asks the node to claim its credit. */
@@ -115,7 +122,11 @@ export const ProverPlan = Schema.Struct({
   /** Whether it buys its proofs (OC-8). */
   buys: Schema.optionalKey(Schema.Boolean),
   /** A lone buyer's daily budget, in prices of a block. Default: ample. */
-  budget: Schema.optionalKey(between(2, 1_000))
+  budget: Schema.optionalKey(between(2, 1_000)),
+  /** With it, the node has `work.unblockAtLoss`, and may lose the cost of so many full blocks. */
+  allowance: Schema.optionalKey(between(0, 1_000)),
+  /** Its ether, in updates at the usual price of gas. Default: ample. */
+  funds: Schema.optionalKey(between(4, 1_000))
 })
 export type ProverPlan = typeof ProverPlan.Type
 
@@ -139,6 +150,8 @@ const Fields = Schema.Struct({
   gossipLoss: between(0, 500),
   /** Whether the ledger goes on throughout a long fault, and leaves a backlog. */
   backlog: Schema.optionalKey(Schema.Boolean),
+  /** Losses are real: there is no age bonus, and tips do not follow the base fee. New storage has this fork's price. */
+  economy: Schema.optionalKey(L1Fork),
   faults: Schema.Array(Fault),
   /** The name of a script in `scenarios/`, which takes the place of the faults. */
   scenario: Schema.optionalKey(Schema.String)

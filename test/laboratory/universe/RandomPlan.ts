@@ -229,7 +229,7 @@ const withBacklog = (random: SeededRandom, plan: Plan): Plan => {
 }
 
 /** Most seeds after the first ones have unequal provers and buyers. Those have their own draws, and leave the other faults as they are. */
-export const planOf = (seed: number): Plan => {
+const fleetPlanOf = (seed: number): Plan => {
   const simple = simplePlanOf(seed)
   const random = seededRandom("fleet", seed)
   if (seed <= 25 || simple.faults.length === 0 || random.chance(1, 4)) return simple
@@ -242,4 +242,28 @@ export const planOf = (seed: number): Plan => {
   const fleet = { ...simple, provers, proofs: pick(random, [simple.proofs, "merged"]) }
   const plan = { ...fleet, faults: [...fleet.faults, ...Array.makeBy(1 + random.integer(3), () => partialFault(random, fleet))] }
   return simple.faults.every((fault) => endOf(fault) <= faultyTime) && random.chance(2, 5) ? withBacklog(random, plan) : plan
+}
+
+const priceFault = (random: SeededRandom): Fault => {
+  const time = { at: random.integer(200), lasts: 30 + random.integer(240) }
+  return pick<Fault>(random, [
+    { _tag: "Underpriced", ...time },
+    { _tag: "CostlyBlock", at: time.at },
+    { _tag: "TipSpike", ...time, factor: pick(random, [2, 20, 40]), wanted: random.chance(1, 2) }
+  ])
+}
+
+/** Over half of the seeds after the first ones also have little ether, changing prices, and provers that limit their losses. */
+export const planOf = (seed: number): Plan => {
+  const plan = fleetPlanOf(seed)
+  const random = seededRandom("economy", seed)
+  const hasOtherLimits = plan.market?.assignedBlocks || plan.provers[0].budget !== undefined
+  if (seed <= 25 || plan.faults.length === 0 || hasOtherLimits || random.chance(1, 3)) return plan
+  const provers = Array.map(plan.provers, (prover) => ({
+    ...prover,
+    ...random.chance(3, 4) && { allowance: pick(random, [1, 5, 240, 240]) },
+    ...random.chance(1, 3) && { funds: pick(random, [6, 30]) }
+  }))
+  const faults = [...plan.faults, ...Array.makeBy(1 + random.integer(4), () => priceFault(random))]
+  return { ...plan, provers, faults, economy: pick(random, ["Osaka", "Amsterdam", "Amsterdam"]) }
 }

@@ -27,6 +27,10 @@ export class Records {
   /** The hashes of the blocks whose proofs it has paid for, and of those that it has finished, valid or not. */
   readonly bought = new Set<string>()
   readonly finished = new Set<string>()
+  /** The headers of the unsettled blocks that it has begun to prove or has ordered, by their hashes. */
+  readonly paidFor = new Map()
+  /** The highest tip that L1 has had. Proofs up to it are for redundancy turns. */
+  settled = 0
   /** The seconds at which it has asked L1 to simulate a call. */
   readonly estimates: Array<number> = []
   /** Requests to all of its L1 providers. */

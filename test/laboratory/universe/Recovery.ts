@@ -142,6 +142,15 @@ export const expectBudgetUsed = Effect.fnUntraced(function*(run: Run, node: Node
   yield* expectWithin(run, yield* backlogTime(run), "stranded money", strandedByBudget(run, node))
 })
 
+/** Takes the place of the recovery if no prover need bear a plan's losses. Then all settles, or each node says why not. */
+export const expectSettledOrAlarmed = Effect.fnUntraced(function*(run: Run, nodes: ReadonlyArray<Node>) {
+  yield* Effect.andThen(awaitEndOfFaults(run), finishLedger(run))
+  const earliest = run.journal.now + 6 * minute
+  const isExplained = () => run.journal.now > earliest && nodes.every(({ alarms }) => alarms.length > 0)
+  const silent = Effect.map(unsettled, (found) => isExplained() ? undefined : found)
+  yield* expectWithin(run, catchUpTime + revertTime + (yield* backlogTime(run)), "progress", silent)
+})
+
 /** Checks that one node, whose process may have been restarted, comes to rest while all others are stopped. */
 export const expectRestAlone = (run: Run, node: Node): Effect.Effect<void, never, World> =>
   Effect.suspend(() => {

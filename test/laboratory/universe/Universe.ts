@@ -6,13 +6,14 @@ import { Effect, Exit, Logger } from "effect"
 import { createHash } from "node:crypto"
 import { oneLine } from "../../../src/platform/errors/Failure.ts"
 import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
+import { mustRecover } from "./Economy.ts"
 import { injectFaults } from "./Faults.ts"
 import { Journal, type Violation } from "./Journal.ts"
 import { monitor } from "./Monitor.ts"
 import { Node, type Run } from "./Node.ts"
 import type { Plan } from "./Plan.ts"
 import { promisesResolved } from "./Promises.ts"
-import { expectBudgetUsed, expectRecovery, expectRestart } from "./Recovery.ts"
+import { expectBudgetUsed, expectRecovery, expectRestart, expectSettledOrAlarmed } from "./Recovery.ts"
 import type { RollupPlan } from "./rollup/Plan.ts"
 import { playRollup } from "./rollup/Rollup.ts"
 import { runScenario } from "./scenarios/Scenarios.ts"
@@ -34,16 +35,21 @@ const mostStepsAtOnce = 200_000
 /** A date in 2027, in milliseconds. A clock that jumps back must not reach the time before 1970. */
 const start = 1_800_000_000_000
 
+const endingOf = (run: Run, nodes: ReadonlyArray<Node>) => {
+  const [first] = run.plan.provers
+  if (first.budget !== undefined) return [expectBudgetUsed(run, nodes[0]!)]
+  if (!mustRecover(run.plan)) return [expectSettledOrAlarmed(run, nodes)]
+  const restarts = mustRecover({ ...run.plan, provers: [first] })
+  return [expectRecovery(run, nodes), ...restarts ? [expectRestart(run, nodes)] : []]
+}
+
 const live = Effect.fnUntraced(function*(run: Run) {
   yield* Effect.andThen(ageL1, run.journal.open)
   const nodes = yield* Effect.forEach(run.plan.provers, (_, prover) => Node.make(run, prover))
   yield* monitor(run, nodes)
   const { scenario } = run.plan
-  const ending = run.plan.provers[0].budget === undefined
-    ? [expectRecovery(run, nodes), expectRestart(run, nodes)]
-    : [expectBudgetUsed(run, nodes[0]!)]
   const story = scenario === undefined
-    ? Effect.all([injectFaults(run, nodes), ...ending])
+    ? Effect.all([injectFaults(run, nodes), ...endingOf(run, nodes)])
     : runScenario(run, nodes, scenario)
   yield* Effect.raceFirst(run.journal.violation, story)
 })

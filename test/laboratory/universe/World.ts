@@ -12,7 +12,7 @@ import { remembered } from "../../../src/domain/Remembered.ts"
 import { layerNetwork } from "../../../src/laboratory/MemoryGossip.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import * as Simulation from "../../../src/laboratory/Simulation.ts"
-import { faultsOf, type Plan } from "./Plan.ts"
+import { faultsOf, isActive, type Plan } from "./Plan.ts"
 
 /** The protocol's durations are minutes here, so that turns, flags and reverts happen within a run. */
 export const parameters = new ProtocolParameters({
@@ -36,13 +36,19 @@ export const usualGasPrice = gwei / 20n
 /** Seconds between the rollup's blocks. */
 export const blockTime = 30
 
-const blockGas = 22_000n
+export const blockGas = 22_000n
 
-export const parametersOf = ({ blocksPerUpdate, market }: Plan): ProtocolParameters => {
-  if (market === undefined) return parameters
+/** In a plan with an economy. */
+export const usualTips = { suggested: usualGasPrice / 11n, wanted: 1n }
+
+export const floorOf = ({ priceFloor }: Plan): bigint => BigInt(priceFloor) * gwei
+
+export const parametersOf = ({ blocksPerUpdate, economy, market }: Plan): ProtocolParameters => {
+  const usual = economy ? new ProtocolParameters({ ...parameters, bonusCap: 0n }) : parameters
+  if (market === undefined) return usual
   const fund = { refundMaxBaseFee: 100n * gwei, refundBlockGas: 260_000, refundUpdateGas: 300_000, minPot: 10n ** 14n }
   const rules = { ...fund, updateBlocks: blocksPerUpdate, updateInterval: 0, rollover: true, signalIdle: 45, ...market }
-  return new ProtocolParameters({ ...parameters, submissionGas: 0, market: rules })
+  return new ProtocolParameters({ ...usual, submissionGas: 0, market: rules })
 }
 
 export const keyOf = (prover: number): `0x${string}` => pad(`0x${(prover + 1).toString(16)}`)
@@ -63,7 +69,14 @@ export const firstSystemOf = ({ proofs }: Plan): "groth16" | "ultrahonk" => {
 
 export const worldOf = (plan: Plan, unprovable: Set<number>) => {
   const pace = { blockTime: BigInt(blockTime), targetLag: BigInt(parameters.targetLag) }
-  const floor = ProverPrice.make(BigInt(plan.priceFloor) * gwei)
+  const floor = ProverPrice.make(floorOf(plan))
+  let newest = 0
+  const price = {
+    ...usualRule(floor, ProverGas.make(blockGas), pace),
+    get floor() {
+      return faultsOf(plan, "Underpriced").some((fault) => isActive(fault, newest * blockTime)) ? floor / 10n : floor
+    }
+  }
   const isProvable = (number: number) => {
     if (!unprovable.has(number)) return true
     // The ledger replaces this block and all later ones.
@@ -82,13 +95,17 @@ export const worldOf = (plan: Plan, unprovable: Set<number>) => {
       hashing: "keccak256",
       blockTime: Duration.seconds(blockTime),
       checkpointInterval: plan.checkpointInterval,
-      demand: (number) => BigInt(hasBuyer ? 1 + number % 2 : number % 3) * blockGas / 2n,
-      price: usualRule(floor, ProverGas.make(blockGas), pace),
+      demand: (number) => {
+        newest = number
+        return BigInt(hasBuyer ? 1 + number % 2 : number % 3) * blockGas / 2n
+      },
+      price,
       isProvable
     },
     chain: {
       gasPrice: usualGasPrice,
       leastTip: 1n,
+      ...plan.economy && { fork: plan.economy, tips: usualTips },
       proofSystems: plan.secondSystem ? ["groth16", "ultrahonk"] : [firstSystemOf(plan)],
       inclusionDelay: Duration.seconds(plan.inclusionDelay)
     }

@@ -159,13 +159,10 @@ virtual("ND-3: an update that would lose more than maxLoss waits, and an alarm s
 
 virtual("RW-5: claims refill an account that has gas for three updates", () =>
   Effect.gen(function*() {
-    const [l1, knobs] = [yield* L1, yield* Knobs]
+    const knobs = yield* Knobs
     yield* Ref.set(knobs.gasPrice, gasPrice)
     yield* Ref.set(knobs.funds, 4n * pot)
-    // The model's balance leaves out what the vault pays.
-    const claimed = Effect.map(knobs.events, (all) => all.reduce((sum, event) => event._tag === "Claimed" ? sum + event.amount : sum, 0n))
     yield* startRoles().pipe(
-      Effect.provideService(L1, L1.of({ ...l1, balance: Effect.zipWith(l1.balance, claimed, (a, b) => a + b) })),
       Effect.provideService(AuditorOptions, { ...AuditorOptions.defaultValue(), claimAtLeast: pot })
     )
     yield* pass(400)

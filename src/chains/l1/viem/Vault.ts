@@ -15,6 +15,8 @@ import { latestBlock } from "./Reading.ts"
 export interface VaultOptions extends Clients {
   /** The account that flags. */
   readonly sender: Address
+  /** The account that is credited. */
+  readonly account: Address
   readonly vault: Address
   readonly provers: Address
   readonly feeSignal: Address
@@ -42,12 +44,13 @@ const signalAt = (
 
 export const makeVault = (
   options: VaultOptions
-): Pick<L1["Service"], "creditOf" | "reputationOf" | "totalReputation" | "signal"> => {
+): Pick<L1["Service"], "creditOf" | "payee" | "reputationOf" | "totalReputation" | "signal"> => {
   const { client, crossChecked } = options
   const vault = { address: options.vault, abi: rewardVaultAbi } as const
-  const { creditOf, reputationOf } = vaultGetters(options)
+  const { creditOf, payeeOf, reputationOf } = vaultGetters(options)
   return {
     creditOf: (account) => ask("RewardVault.creditOf", async () => Wei.make(await readOne(crossChecked, "latest", creditOf(account)))),
+    payee: ask("RewardVault.payoutOf", () => readOne(client, "latest", payeeOf(options.account))),
     reputationOf: (account) => ask("RewardVault.reputationOf", () => readOne(client, "latest", reputationOf(account))),
     totalReputation: ask(
       "RewardVault.totalReputation",

@@ -10,7 +10,7 @@ import { hasFund } from "../../../domain/contracts/MarketRules.ts"
 import { ether, exactEther } from "../../../domain/Ether.ts"
 import { Address } from "../../../domain/Hash.ts"
 import { Profit } from "../../../domain/outbox/Profit.ts"
-import { Claiming, usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
+import { Claiming, claimWorth, usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
 import { replaceable } from "../../../chains/l1/view/Follower.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
@@ -24,6 +24,8 @@ import { auditDeed, paidBlocks } from "./DeedAudit.ts"
 import { watchFund } from "./FundWatch.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
+import { makeGasAccountReader } from "./GasAccount.ts"
+import { vaultShort } from "./VaultShort.ts"
 import { watchProfit } from "./ProfitWatch.ts"
 import { pruneBehind } from "./Retention.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
@@ -45,6 +47,9 @@ export const AuditorOptions = Context.Reference<AuditorOptions>("lignum/AuditorO
 
 /** How often a claim that is due is offered again. The price of gas may have fallen. */
 const claimInterval = Duration.seconds(2)
+
+/** The same for a claim that only the balance calls for. Its gas may be too costly for days. */
+const earlyClaimInterval = Duration.minutes(1)
 
 const WeiSum = Schema.BigIntFromString
 
@@ -167,6 +172,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
 
       const audit = Effect.fnUntraced(function*(seen: Rollup) {
         yield* tellReward(seen)
+        yield* alarms.observe("the vault", vaultShort(seen))
         const expected = Map.groupBy(yield* store.unauditedCredits, ({ transaction }) => transaction)
         const deeds = yield* auditDeeds(seen, expected)
         const differences = [...seen.differences, ...deeds.differences]
@@ -196,18 +202,23 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       const orObstacle = makeOrObstacle("claim its credit")
       /** Whether the operator has asked for a claim that is not sent yet. */
       let isAsked = false
+      const gasAccount = yield* makeGasAccountReader
       /** Claims this node's credit if it is worth the gas or the operator asked for it, and returns the state of the claim. */
-      const claim = Effect.fnUntraced(function*({ block, own }: Rollup): Effect.fn.Return<Claiming, Failure, Fence> {
+      const claim = Effect.fnUntraced(function*(seen: Rollup): Effect.fn.Return<Claiming, Failure, Fence> {
+        const { block, own } = seen
         const claimable = own.credited - own.claimed
         if (claimable === 0n) isAsked = false
-        if (claimable < claimAtLeast && !isAsked) return { _tag: "TooLittle", claimable, claimAtLeast }
+        const needsBalance = claimable > 0n && (claimable < claimAtLeast || gasAccount.isLow())
+        const account = needsBalance ? yield* gasAccount.read(seen) : undefined
+        const worth = isAsked ? null : claimWorth(claimable, { claimAtLeast, claimGasShare }, account)
+        if (worth === undefined) return { _tag: "TooLittle", claimable, claimAtLeast }
         const subject = `the claim of ${ether(claimable)}`
         yield* outbox.offer({
           call: { kind: "claim", account: l1.account },
           key: `${l1.account} ${block.number}`,
           subject,
           block: null,
-          worth: isAsked ? null : claimable / claimGasShare,
+          worth,
           expiresAt: null,
           expected: []
         })
@@ -231,15 +242,18 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       const wakeup = new Wakeup()
       const credits = Stream.map(rollup.changes, ({ own }) => own.credited - own.claimed)
       yield* fibers.fork(wakeup.follow(Stream.changes(credits)))
+      yield* fibers.fork(wakeup.follow(gasAccount.changes))
       yield* fibers.fork(wakeup.loop(Effect.gen(function*() {
-        const state = yield* claim(yield* rollup.present)
+        const seen = yield* rollup.present
+        const state = yield* claim(seen)
         if (!Equal.equals(state, claiming)) {
           claiming = state
           yield* SubscriptionRef.update(report, (found) => found && new AuditReport({ ...found, claiming }))
         }
         // The settler leaves the outbox free only for a moment between two updates.
         if (state._tag === "Held" && state.hold._tag === "AnotherFirst") return Duration.seconds(1)
-        return state._tag === "TooLittle" ? Duration.infinity : claimInterval
+        if (state._tag === "TooLittle" && !gasAccount.isLow()) return Duration.infinity
+        return isAsked || seen.own.credited - seen.own.claimed >= claimAtLeast ? claimInterval : earlyClaimInterval
       })))
 
       return RewardAuditor.of({

@@ -13,7 +13,7 @@ import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import type { Fence } from "../../store/Fence.ts"
 import { readAccount, readFlight } from "./Facts.ts"
 import { makeOrObstacle } from "./OrObstacle.ts"
-import { type Look, publish, type Sender } from "./Sender.ts"
+import { type Look, publish, type Sender, unclaimedIn } from "./Sender.ts"
 import { performNextStep } from "./Steps.ts"
 import { storedPending, storedRemoved } from "./Stored.ts"
 
@@ -42,11 +42,12 @@ const lastUpdateGas = Effect.fnUntraced(function*({ l1, memory, view }: Sender) 
 })
 
 const checkBalance = Effect.fnUntraced(function*(sender: Sender, { balance, market, spendings }: AccountFacts) {
-  const { alarms, l1, memory } = sender
+  const { alarms, l1, memory, view } = sender
   memory.balanceCheckedAt = yield* uptime
   const updates = updatesLeft(balance, spendings) ?? updatesAt(market, balance, yield* lastUpdateGas(sender))
   const low = { _tag: "AccountLow", account: l1.sender, balance, updates } as const
-  yield* alarms.observe("outbox balance", updates < fewUpdates ? low : undefined)
+  const alarm = updates < fewUpdates ? { ...low, ...unclaimedIn(yield* view.present) } : undefined
+  yield* alarms.observe("outbox balance", alarm)
 })
 
 /** Performs a transaction's next step. Returns the L1 block that has included it, if any. */

@@ -5,6 +5,7 @@
 import { Effect, SubscriptionRef } from "effect"
 import { type L1, SignatureMissing } from "../../../chains/l1/L1.ts"
 import type { Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import type { Condition } from "../../../domain/Condition.ts"
 import type { FirstSeen } from "../../../domain/FirstSeen.ts"
 import type { TransactionHash } from "../../../domain/Hash.ts"
 import { type Hold, isAlarming, type OutboxActivity, OutboxBusy } from "../../../domain/outbox/Activity.ts"
@@ -82,12 +83,18 @@ export interface Sender {
 export const publish = ({ state }: Sender, change: Partial<OutboxState>): Effect.Effect<void> =>
   SubscriptionRef.update(state, (before) => ({ ...before, ...change }))
 
+/** For the alarms of the account. */
+export const unclaimedIn = ({ own: { claimed, credited } }: Rollup): { readonly credit?: bigint } =>
+  credited > claimed ? { credit: credited - claimed } : {}
+
 /** Reports a hold to the alarms. Roles repeat their offers, so a hold that is not reported again expires. */
-export const reportHold = ({ alarms, l1 }: Sender, hold: Hold): Effect.Effect<void> => {
+export const reportHold = ({ alarms, l1, view }: Sender, hold: Hold): Effect.Effect<void> => {
   const source = `outbox ${hold._tag}${hold._tag === "RepeatedReverts" ? hold.kind : ""}`
   if (!isAlarming(hold)) return Effect.void
-  const isOfAccount = hold._tag === "AccountEmpty" || hold._tag === "ForeignTransaction"
-  return alarms.observe(source, isOfAccount ? { ...hold, account: l1.sender } : hold, { isSample: true })
+  const report = (condition: Condition): Effect.Effect<void> => alarms.observe(source, condition, { isSample: true })
+  const account = l1.sender
+  if (hold._tag !== "AccountEmpty") return report(hold._tag === "ForeignTransaction" ? { ...hold, account } : hold)
+  return Effect.flatMap(view.present, (rollup) => report({ ...hold, account, ...unclaimedIn(rollup) }))
 }
 
 /** Fails because a transaction must wait, and raises an alarm if that lasts. */

@@ -3,6 +3,7 @@
  * other blocks than the chain.
  */
 import { Context, Effect, Result } from "effect"
+import { storageGas } from "../../../../src/domain/fees/StorageGas.ts"
 import { type ModelBlock, type ModelChain, nonceIn } from "../../../../src/laboratory/ModelChain.ts"
 import { execute } from "../../../../src/laboratory/ModelExecution.ts"
 import { modelGas } from "../../../../src/laboratory/ModelTransaction.ts"
@@ -40,7 +41,7 @@ export const viewOf = (chain: ModelChain["Service"]): ModelChain["Service"] => (
       chain.attempt(call, sender, behind),
       (_, head) =>
         Result.map(execute(head.state, call, sender, head, () => true), ({ effects }) => ({
-          gas: modelGas(call),
+          gas: modelGas(call) + storageGas(chain.fork, head.state.vault, effects),
           effects
         }))
     )

@@ -24,8 +24,8 @@ const signedAnUpdate = (stage: Stage): Finding => {
 
 const emptyAccount = ({ chain, node: { operator: { account, line } } }: Stage): Episode => ({
   fault: Effect.gen(function*() {
-    const [funds, { paid }] = [yield* Ref.get(line.funds), yield* chain.head]
-    yield* lasting(Ref.set(line.funds, (paid.get(account) ?? 0n) + 1_000n), Ref.set(line.funds, funds))
+    const funds = yield* Ref.get(line.funds)
+    yield* lasting(Ref.set(line.funds, funds - chain.balanceIn(yield* chain.head, account) + 1_000n), Ref.set(line.funds, funds))
   }),
   alarms: ["AccountLow", "AccountEmpty"],
   within: 8

@@ -1,0 +1,53 @@
+/**
+ * Reads what `claimWorth` needs to know of the account that pays for gas. The outbox's loop may run on another host, so
+ * its findings come through the alarms, which all hosts share.
+ */
+import { Effect, Stream } from "effect"
+import { L1 } from "../../../chains/l1/L1.ts"
+import type { Rollup } from "../../../chains/l1/RollupView.ts"
+import type { Condition } from "../../../domain/Condition.ts"
+import type { GasAccount } from "../../../domain/settling/Claiming.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+
+const updatesBy = (cause: Condition): number =>
+  cause._tag === "AccountEmpty" ? 0 : cause._tag === "AccountLow" ? cause.updates : Infinity
+
+export interface GasAccountReader {
+  /** Has an element whenever the account's alarms change. Run it once. */
+  readonly changes: Stream.Stream<unknown>
+  readonly isLow: () => boolean
+  /** Undefined if the account needs no ether, if a claim would pay another one, or if L1 does not answer. */
+  readonly read: (rollup: Rollup) => Effect.Effect<GasAccount | undefined>
+}
+
+export const makeGasAccountReader: Effect.Effect<GasAccountReader, never, Alarms | L1> = Effect.gen(function*() {
+  const alarms = yield* Alarms
+  const l1 = yield* L1
+  let updatesLeft = Infinity
+  /** Providers count requests, so an answer serves for its L1 block. */
+  let last: { readonly blockHash: string; readonly account: GasAccount | undefined } | undefined
+
+  const ask = Effect.fnUntraced(function*({ own }: Rollup) {
+    const balance = yield* l1.balance
+    const needsEther = updatesLeft < Infinity || balance < own.credited - own.claimed
+    return needsEther && (yield* l1.payee) === l1.sender ? { balance, updatesLeft } : undefined
+  }, Effect.orElseSucceed(() => undefined))
+
+  return {
+    changes: alarms.changes.pipe(
+      Stream.map((all) => Math.min(...all.map(({ cause }) => updatesBy(cause)))),
+      Stream.changes,
+      Stream.tap((updates) =>
+        Effect.sync(() => {
+          updatesLeft = updates
+          last = undefined
+        })
+      )
+    ),
+    isLow: () => updatesLeft < Infinity,
+    read: Effect.fnUntraced(function*(rollup) {
+      if (last?.blockHash !== rollup.block.hash) last = { blockHash: rollup.block.hash, account: yield* ask(rollup) }
+      return last.account
+    })
+  }
+})
