@@ -162,6 +162,14 @@ groups:
           summary: "The proofs that the node has bought in the last 24 hours leave too little of its budget for another."
           description: "Raise `buying.dailyBudget`, or wait. The node goes on when its purchases are a day old."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumLossAllowanceLow
+        expr: "lignum_condition{code=\"LossAllowanceLow\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "Proofs at a loss have used over half of `work.lossAllowance`, which refills evenly in 24 hours."
+          description: "If this lasts, ask the rollup's team to raise `price.floor`. To lose less, lower `work.lossAllowance`. If settlement waits for it, raise it."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointTooFar
         expr: "lignum_condition{code=\"CheckpointTooFar\"} == 1"
         labels:
@@ -306,6 +314,14 @@ groups:
           summary: "The settlement fund cannot pay for a full update at the present base fee. Updates may then not be worth their gas."
           description: "Ask the rollup's team to pay in: `lignum post` does while its account has ether. Any account can call `fundSettlement()` on the vault."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumVaultShort
+        expr: "lignum_condition{code=\"VaultShort\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The vault lacks prover fees of blocks that wait. An update records them as debts, and no fund refunds that gas."
+          description: "Ask the rollup's team to pay: `lignum post` does, and any account can call `fund()` on the vault. To settle anyway, raise `settling.maxLoss`. Under Amsterdam, 64 debts cost 0.00704 ETH for each gwei of the gas price."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorNamed
         expr: "lignum_condition{code=\"SuccessorNamed\"} == 1"
         labels:
@@ -448,7 +464,7 @@ groups:
           severity: blocking
         annotations:
           summary: "The account cannot pay for the gas of the next transaction. The node keeps proving, and other provers may settle its proofs."
-          description: "Send ether to ACCOUNT. If it was not the node that emptied it, send nothing, and follow \"After a theft\" in docs/prover/keys.md."
+          description: "Send ether to ACCOUNT. If it was not the node that emptied it, send nothing, and follow \"After a theft\" in docs/prover/keys.md. The node claims its credit by itself if that pays this account, and is worth its gas."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumAccountLow
         expr: "lignum_condition{code=\"AccountLow\"} == 1"
@@ -456,7 +472,7 @@ groups:
           severity: warning
         annotations:
           summary: "The account that pays for L1's gas can soon pay for no more updates."
-          description: "Send ether to ACCOUNT."
+          description: "Send ether to ACCOUNT. The node claims its credit by itself if that pays this account, and is worth its gas."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumStoredTransactionForeign
         expr: "lignum_condition{code=\"StoredTransactionForeign\"} == 1"

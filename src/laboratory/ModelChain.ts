@@ -197,8 +197,7 @@ export class ModelChain extends Context.Service<ModelChain, {
 
 const usualFunds = 10n ** 24n
 
-const tipOf = ({ maxFeePerGas, maxPriorityFeePerGas }: ModelTransaction, baseFee: bigint): bigint =>
-  min(maxPriorityFeePerGas, maxFeePerGas - baseFee)
+const tipOf = ({ maxFeePerGas, maxPriorityFeePerGas }: ModelTransaction, baseFee: bigint): bigint => min(maxPriorityFeePerGas, maxFeePerGas - baseFee)
 
 const add = (sums: Map<Address, bigint>, account: Address, amount: bigint): void => {
   sums.set(account, (sums.get(account) ?? 0n) + amount)

@@ -81,8 +81,7 @@ export const chainConditions = {
     after: "5 minutes",
     meaning: "The vault lacks prover fees of blocks that wait. An update records them as debts, and no fund refunds that gas.",
     facts: { lacks: Schema.BigIntFromString },
-    message: ({ lacks }, { many }) =>
-      `the vault lacks at least ${ether(lacks)} for the ${many} that wait, so an update would pay for recording debts`,
+    message: ({ lacks }, { many }) => `the vault lacks at least ${ether(lacks)} for the ${many} that wait, so an update would pay for recording debts`,
     cure: () =>
       "Ask the rollup's team to pay: `lignum post` does, and any account can call `fund()` on the vault. " +
       `To settle anyway, raise \`settling.maxLoss\`. Under Amsterdam, 64 debts cost ${debtsAtOneGwei} for each gwei of the gas price.`

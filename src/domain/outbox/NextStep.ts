@@ -125,8 +125,7 @@ export const firstOffer = (
 }
 
 /** The settlement fund refunds an eighth beyond the base fee (RW-11). */
-const lowTipAt = (policy: OutboxPolicy, baseFee: bigint): bigint =>
-  marketWithin(policy, { baseFee, priorityFee: baseFee / 8n }).priorityFee
+const lowTipAt = (policy: OutboxPolicy, baseFee: bigint): bigint => marketWithin(policy, { baseFee, priorityFee: baseFee / 8n }).priorityFee
 
 /**
  * An offer with a low tip, for an update that would make a loss at the suggested one. Builders often take less than

@@ -13,8 +13,7 @@ import { ether } from "../Ether.ts"
 export const LossAllowance = Schema.Struct({ left: Schema.BigIntFromString, daily: Schema.BigIntFromString })
 export type LossAllowance = typeof LossAllowance.Type
 
-export const explainAllowance = ({ daily, left }: LossAllowance): string =>
-  `${ether(left)} of ${ether(daily)} is left for proofs at a loss`
+export const explainAllowance = ({ daily, left }: LossAllowance): string => `${ether(left)} of ${ether(daily)} is left for proofs at a loss`
 
 /** What has not refilled yet, at a time in milliseconds. */
 export const Drawn = Schema.Struct({ amount: Schema.BigIntFromString, at: Schema.Finite })

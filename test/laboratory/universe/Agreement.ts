@@ -154,9 +154,9 @@ const auditor: Part = Effect.fnUntraced(function*({ blocks, head, node }) {
   } as const
 })
 
-const alarms: Part = ({ node, run }) => {
+const alarms: Part = ({ node, plan }) => {
   const on = node.staleAlarms.filter(({ cause }) => !node.script?.leaves.includes(cause._tag))
-    .filter(({ cause }) => !followsFromLimits(run.plan, node.prover, cause._tag))
+    .filter(({ cause }) => !followsFromLimits(plan, node.prover, cause._tag))
     .map(({ cause, message }) => `${cause._tag}: ${message}`)
   return Effect.succeed({ on: [on.join("; "), ""] })
 }

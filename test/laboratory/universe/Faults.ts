@@ -99,7 +99,11 @@ const strike = (run: Run, nodes: ReadonlyArray<Node>, fault: Fault): Effect.Effe
     case "MempoolLost":
       return Effect.flatMap(ModelChain, ({ forget }) => forget)
     case "WalletSends":
-      return Effect.forEach(hit, ({ operator }) => sendAs(operator.account, { kind: "fund", amount: Wei.make(1n) }))
+      // A wallet offers ten times the price of gas, which a small account cannot pay.
+      return Effect.forEach(
+        hit.filter(({ prover }) => run.plan.provers[prover]!.funds === undefined),
+        ({ operator }) => sendAs(operator.account, { kind: "fund", amount: Wei.make(1n) })
+      )
     case "ClaimAsked":
       return Effect.forEach(hit, askForClaim, { concurrency: "unbounded" })
     default:

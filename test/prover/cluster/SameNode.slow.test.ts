@@ -71,7 +71,15 @@ const unusual = Effect.gen(function*() {
     l1,
     ledger: { url: url("ledger"), maxWitnessFile: 17, spread: false },
     proving: { developmentKeys: true, timeLimit: "19 minutes", bigFrom: "23" },
-    work: { reservationPrice: "29", strategy: "greedy", standBack: false, unblockAtLoss: true, lossAllowance: "103", grace: "31 seconds", peers: [{ prover: account, capacity: 2 }] },
+    work: {
+      reservationPrice: "29",
+      strategy: "greedy",
+      standBack: false,
+      unblockAtLoss: true,
+      lossAllowance: "103",
+      grace: "31 seconds",
+      peers: [{ prover: account, capacity: 2 }]
+    },
     gossip: {
       listen: [address],
       announce: [address],

@@ -73,7 +73,12 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
   })
   // Every look sees a new block, also after days.
   let blocks = 100
-  const present = Effect.sync(() => ({ block: { number: 100, hash: Bytes32.make(toHex32(BigInt(blocks++))), timestamp: 0n }, tip: refOf(0), updates: [], own: {} }))
+  const present = Effect.sync(() => ({
+    block: { number: 100, hash: Bytes32.make(toHex32(BigInt(blocks++))), timestamp: 0n },
+    tip: refOf(0),
+    updates: [],
+    own: {}
+  }))
   const outbox = Context.get(
     yield* Layer.build(Outbox.layer.pipe(Layer.provide([
       Layer.succeed(L1, lying),

@@ -9,8 +9,7 @@ import type { Condition } from "../../../domain/Condition.ts"
 import type { GasAccount } from "../../../domain/settling/Claiming.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 
-const updatesBy = (cause: Condition): number =>
-  cause._tag === "AccountEmpty" ? 0 : cause._tag === "AccountLow" ? cause.updates : Infinity
+const updatesBy = (cause: Condition): number => cause._tag === "AccountEmpty" ? 0 : cause._tag === "AccountLow" ? cause.updates : Infinity
 
 export interface GasAccountReader {
   /** Has an element whenever the account's alarms change. Run it once. */

@@ -34,8 +34,7 @@ const raiseTo = (multiplier) =>
     }))
   )
 
-const leftTo = ({ roles }) =>
-  Effect.map(Stream.runHead(Context.get(roles, TreePlanner).changes()), ({ value }) => value.lossAllowance.left)
+const leftTo = ({ roles }) => Effect.map(Stream.runHead(Context.get(roles, TreePlanner).changes()), ({ value }) => value.lossAllowance.left)
 
 const boughtBy = ({ service }) => service.sold.flatMap(({ block }) => block ?? []).toSorted()
 
