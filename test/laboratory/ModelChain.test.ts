@@ -70,13 +70,19 @@ describe("the model's mempool", () => {
       assert.deepStrictEqual(yield* deedsOf(alice), ["join"])
     }).pipe(Effect.provide(world)))
 
+  virtual("refuses a transaction whose gas limit at its fee cap exceeds the balance", () =>
+    Effect.gen(function*() {
+      yield* Ref.set((yield* ModelChain).fundsOf(alice), 100_000n * 10n * gwei - 1n)
+      assert.include((yield* Effect.flip(send(transaction(0, 1n)))).reason, "insufficient funds")
+    }).pipe(Effect.provide(world)))
+
   virtual("includes what fails as well: it uses its nonce, costs its gas, and says nothing", () =>
     Effect.gen(function*() {
       yield* send(transaction(0, 1n, { kind: "leave" }))
       yield* pass(2)
-      const { events, transactions: [failed] } = yield* (yield* ModelChain).head
+      const { baseFee, events, transactions: [failed] } = yield* (yield* ModelChain).head
       assert.strictEqual(failed!.error, `ST6_NotRegistered(${alice})`)
-      assert.strictEqual(failed!.paid, 100_000n * gwei)
+      assert.strictEqual(failed!.paid, 100_000n * (baseFee + 1n))
       assert.deepStrictEqual(events, [])
     }).pipe(Effect.provide(world)))
 })

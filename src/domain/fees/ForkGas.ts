@@ -62,7 +62,7 @@ export const forkGas: Readonly<Record<L1Fork, ForkGas>> = {
     unmergedBlock: 8_400n,
     passedCheckpoint: 31_000n,
     newPayee: 17_100n,
-    debt: 22_000n,
+    debt: 20_200n,
     fund: 21_000n,
     booking: 48_000n,
     posting: { checkpoint: 210_000n, payment: 35_400n, deposit: 37_100n }
@@ -76,7 +76,7 @@ export const forkGas: Readonly<Record<L1Fork, ForkGas>> = {
     honkProof: { update: 796_000n, lost: 578_000n },
     unmergedBlock: 8_400n,
     passedCheckpoint: 119_000n,
-    newPayee: 110_000n,
+    newPayee: 97_200n,
     debt: 110_000n,
     fund: 35_000n,
     booking: 150_000n,

@@ -29,6 +29,8 @@ export interface LivenessTerms {
   readonly seesPending?: boolean
   /** Whether nodes have the two providers that must confirm earnings before these offset the budget. */
   readonly confirmsEarnings?: boolean
+  /** The tip that builders want. Default: a tenth of the base fee, about what a node offers where more makes a loss. */
+  readonly tip?: bigint | undefined
   readonly settling: {
     readonly blocksPerUpdate: number
     readonly maxBlocks: number
@@ -48,10 +50,10 @@ export interface LiveLimit {
   readonly limitedBy: "dailyBudget" | "grossDailyBudget" | "maxFeePerGas" | "maxLoss" | "maxBlocks"
 }
 
-/** L1's prices where the tip is a tenth of the base fee. */
-export const usualMarket = (baseFee: bigint): GasMarket => ({ baseFee, priorityFee: baseFee / 10n })
+/** L1's prices. By default, the tip is a tenth of the base fee. */
+export const usualMarket = (baseFee: bigint, priorityFee: bigint = baseFee / 10n): GasMarket => ({ baseFee, priorityFee })
 
-const costOf = (gas: bigint, baseFee: bigint): bigint => gas * (baseFee + usualMarket(baseFee).priorityFee)
+const costOf = ({ tip }: LivenessTerms, gas: bigint, baseFee: bigint): bigint => gas * (baseFee + usualMarket(baseFee, tip).priorityFee)
 
 /** The highest base fee, up to 2^50 wei, at which a condition holds that holds at all lower ones. */
 const highestFee = (holds: (baseFee: bigint) => boolean): bigint => {
@@ -77,7 +79,7 @@ const usualPot = ({ parameters, price }: LivenessTerms, baseFee: bigint): PotSpl
 const turnsPay = (terms: LivenessTerms, provers: number, baseFee: bigint): boolean => {
   const blocks = usualBlocks(terms)
   const prize = usualPot(terms, baseFee).redundancy * BigInt(blocks * (provers - 1)) / BigInt(provers)
-  return terms.settling.redundancy && prize >= costOf(redundantGas(terms.gas, blocks), baseFee)
+  return terms.settling.redundancy && prize >= costOf(terms, redundantGas(terms.gas, blocks), baseFee)
 }
 
 /**
@@ -87,7 +89,7 @@ const turnsPay = (terms: LivenessTerms, provers: number, baseFee: bigint): boole
 const losersOf = ({ parameters, seesPending }: LivenessTerms, provers: number): bigint => seesPending || hasFund(parameters) ? 0n : BigInt(provers - 1)
 
 /** The most that a transaction can cost. A node's first offer leaves room for the base fee to double. */
-const worstCostOf = (gas: bigint, baseFee: bigint): bigint => costOf(gasLimit(gas), baseFee) + gasLimit(gas) * baseFee
+const worstCostOf = (terms: LivenessTerms, gas: bigint, baseFee: bigint): bigint => costOf(terms, gasLimit(gas), baseFee) + gasLimit(gas) * baseFee
 
 /** What the usual update earns its submitter, if that has proven one of so many parts of its blocks. */
 const earningsOf = (terms: LivenessTerms, baseFee: bigint, parts: number): bigint => {
@@ -109,14 +111,14 @@ const finalitiesADay = 96n
 const budgetsFor = (terms: LivenessTerms, provers: number, baseFee: bigint, withTurns: boolean): Budgets => {
   const [blocks, gas] = [usualBlocks(terms), usualUpdate(terms)]
   const daily = (each: bigint) => each * BigInt(Math.ceil(day / (terms.blockTime * blocks))) / BigInt(provers)
-  const lost = countedCost("done", costOf(lateUpdateGas(blocks, terms.fork), baseFee), worstCostOf(gas, baseFee))
+  const lost = countedCost("done", costOf(terms, lateUpdateGas(blocks, terms.fork), baseFee), worstCostOf(terms, gas, baseFee))
   const spent = daily(
-    costOf(gas + (withTurns ? redundantGas(terms.gas, blocks) : 0n), baseFee) + losersOf(terms, provers) * lost
+    costOf(terms, gas + (withTurns ? redundantGas(terms.gas, blocks) : 0n), baseFee) + losersOf(terms, provers) * lost
   )
   const earned = terms.confirmsEarnings === true ? daily(earningsOf(terms, baseFee, 1)) : 0n
   const offset = earned - earned / finalitiesADay
   // A node signs only what fits at its worst cost.
-  const next = worstCostOf(gas, baseFee)
+  const next = worstCostOf(terms, gas, baseFee)
   return { dailyBudget: next + (spent > offset ? spent - offset : 0n), grossDailyBudget: next + spent }
 }
 
@@ -148,7 +150,7 @@ const withinBudget = (terms: LivenessTerms, provers: number, limitedBy: keyof Bu
 }
 
 const withinLoss = (terms: LivenessTerms, provers: number, maxLoss: bigint): LiveLimit => ({
-  baseFee: highestFee((fee) => costOf(usualUpdate(terms), fee) <= earningsOf(terms, fee, provers) + maxLoss),
+  baseFee: highestFee((fee) => costOf(terms, usualUpdate(terms), fee) <= earningsOf(terms, fee, provers) + maxLoss),
   limitedBy: "maxLoss"
 })
 
@@ -159,7 +161,7 @@ export const liveUpTo = (terms: LivenessTerms, provers: number): LiveLimit => {
   const limits: ReadonlyArray<LiveLimit> = [
     withinBudget(terms, provers, "dailyBudget"),
     withinBudget(terms, provers, "grossDailyBudget"),
-    { baseFee: highestFee((fee) => costOf(1n, fee) <= maxFeePerGas), limitedBy: "maxFeePerGas" },
+    { baseFee: highestFee((fee) => costOf(terms, 1n, fee) <= maxFeePerGas), limitedBy: "maxFeePerGas" },
     ...maxLoss === undefined ? [] : [withinLoss(terms, provers, maxLoss)]
   ]
   return limits.reduce((lowest, each) => each.baseFee < lowest.baseFee ? each : lowest)
@@ -174,7 +176,7 @@ export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: big
   highestFee((baseFee) => {
     const earned = earningsOf(terms, baseFee, 1) - provingCost * BigInt(usualBlocks(terms))
     return earned >=
-      costOf(usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms), terms.fork), baseFee)
+      costOf(terms, usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms), terms.fork), baseFee)
   })
 
 /** Both limits for people, for three provers and for one. */

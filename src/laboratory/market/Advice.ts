@@ -244,7 +244,7 @@ const ledRuns: Remedy = (setting, { groups }, outcome) => {
 }
 
 const higherStopLoss: Remedy = (_, market) => {
-  const { baseFee, priorityFee } = usualMarket(highestOf(hourlyFees(market)))
+  const { baseFee, priorityFee } = usualMarket(highestOf(hourlyFees(market)), market.tips?.suggested)
   if (baseFee + priorityFee <= livenessTermsOf(market).settling.maxFeePerGas) return undefined
   const maxFeePerGas = rounded(baseFee + priorityFee)
   return {

@@ -58,6 +58,7 @@ export interface Answer extends Pick<Study, "notes" | "read" | "warnings"> {
   readonly gasSource: GasSource
   readonly seesPending: boolean
   readonly hasRelay: boolean
+  readonly tips?: NonNullable<Market["tips"]>
   /** What stalls the rollup at any base fee. */
   readonly obstacle: string | null
   /** With a source: what its sizes lead to, as `deploy` prints it. */
@@ -106,7 +107,7 @@ const verdictOn = (market: Market, outcome: Outcome): Verdict => ({
 
 const forecastFor = Effect.fnUntraced(function*({ draft }: OwnSetting, market: Market): Effect.fn.Return<Answer["forecast"]> {
   const { terms, workload } = market
-  const gasPrice = usualMarket(meanOf(hourlyFees(market)))
+  const gasPrice = usualMarket(meanOf(hourlyFees(market)), market.tips?.suggested)
   const account = yield* limitsIn(draft)
   const l1 = { gasPrice, fork: market.gas.fork, isForkAssumed: true }
   const forecast = forecastRollup({ ...l1, terms, account, hasSource: workload !== undefined, workload, mindsGas: true })
@@ -155,6 +156,7 @@ export const runStudy = Effect.fnUntraced(function*(
     gasSource: gasSourceOf(setting),
     seesPending: market.seesPending,
     hasRelay: market.hasRelay,
+    ...market.tips && { tips: market.tips },
     obstacle,
     ...market.sizing && { sizing: Struct.pick(market.sizing, ["facts", "warnings"]) },
     sharingWarnings: sharingWarnings({ ...setting.terms, parameters: market.rollup.parameters }, encodeTime),

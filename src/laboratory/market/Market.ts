@@ -24,9 +24,11 @@ import { batchPace } from "../../domain/source/Traffic.ts"
 import { reviewSizes, type SizingReview } from "../../rollup/config/SizingReview.ts"
 import { sizesOf, wishesOf, workloadOf } from "../../rollup/config/Workload.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
+import { usualAllowance } from "../../domain/planning/LossAllowance.ts"
 import { SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
 import { callGasFor, withExpectedRules } from "../../rollup/config/MarketTerms.ts"
 import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/config/RollupTerms.ts"
+import type { ModelTips } from "../ModelChain.ts"
 import type { BaselineName } from "./Baselines.ts"
 import { drawsOf } from "./Draws.ts"
 import type { BaseFees } from "./FeeSeries.ts"
@@ -79,6 +81,8 @@ export interface Group {
   readonly stopsAt: number | undefined
   readonly standsBack: boolean
   readonly unblocksAtLoss: boolean
+  /** What a prover may lose on proofs in a day. */
+  readonly lossAllowance: (second: number) => bigint
   /** The cost of work that takes so many seconds at speed 1. */
   readonly costOf: (work: number, second: number) => bigint
   /** The cost per prover gas that its node knows of, as a reservation price and for flags. */
@@ -118,6 +122,8 @@ export interface Market {
   readonly baseline: BaselineName | undefined
   readonly seesPending: boolean
   readonly hasRelay: boolean
+  /** Undefined if the tip is a tenth of the base fee. */
+  readonly tips: ModelTips | undefined
   /** The prover gas that users buy in a block at its price. Block 0 is a typical one. */
   readonly demand: (block: number, price: bigint) => ProverGas
   /** Seconds of work at speed 1: for a block, for a block at the target on average, and for a merge. */
@@ -204,11 +210,14 @@ const groupOf = (setting: Setting, rollup: RollupConfig, { busyWorkers, usualTim
     stopsAt,
     standsBack: given.standsBack ?? player.isAlone !== true,
     unblocksAtLoss: given.unblocksAtLoss ?? true,
+    lossAllowance: (second) => usualAllowance(rollup.price, Duration.toMillis(rollup.blockTime), costPerGas(second)),
     costOf,
     reservationPrice: (second) => given.skipsLosses ? costPerGas(second) : 0n,
     flagPolicy: (second) => flags ? { ...flagging, costPerGas: costPerGas(second) } : undefined
   }
 }
+
+const tipsOf = ({ needsTip, tip }: Scenario["l1"]): Market["tips"] => tip === undefined ? undefined : { suggested: tip, wanted: needsTip ? tip : 0n }
 
 const demandOf = (scenario: Scenario, { blockGas, blockTime, price: rule }: RollupConfig): Market["demand"] => {
   const { elasticity, spread, targets } = scenario.demand
@@ -345,7 +354,8 @@ export const marketOf = (given: Setting): Market => {
     baseFee: (second) => BigInt(Math.round(Number(baseFees(second)) * feeFactor(second))),
     baseline: setting.baseline,
     seesPending: scenario.l1.seesPending && !scenario.l1.relay,
-    hasRelay: scenario.l1.relay
+    hasRelay: scenario.l1.relay,
+    tips: tipsOf(scenario.l1)
   }
 }
 
@@ -399,5 +409,6 @@ export const livenessTermsOf = (market: Market): LivenessTerms => ({
   confirmations: defaultConfirmations,
   seesPending: market.seesPending,
   confirmsEarnings: true,
+  tip: market.tips?.wanted || undefined,
   settling: racersOf(market)[0]!.settling
 })

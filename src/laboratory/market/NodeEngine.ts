@@ -62,6 +62,8 @@ const worldOf = (market: Market) => {
     chain: {
       gasPrice: gasPriceAt(market, 0),
       gas: gasOf(market),
+      fork: market.gas.fork,
+      tips: market.tips,
       relay: market.hasRelay,
       proofSystems: [systemOf(market)],
       ...(market.seesPending ? { visibleAfter: Duration.zero } : {})
@@ -100,6 +102,7 @@ const settingsOf = (
     planning: {
       reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))),
       unblocksAtLoss: group.unblocksAtLoss,
+      lossAllowance: () => group.lossAllowance(now()),
       // A player that takes no proofs leaves no block to a leader.
       sharing: player.isAlone && !player.takesProofs ? { ...sharing, ledRuns: eager } : sharing
     },

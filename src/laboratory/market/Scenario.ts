@@ -7,6 +7,7 @@ import { defaulting } from "../../domain/Defaulting.ts"
 import { AmountWithUnit, ConfiguredWei } from "../../domain/Ether.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
+import { usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
 import { field } from "../../platform/config/ConfigurationFields.ts"
 import { SettlingConfig } from "../../prover/node/NodeConfig.ts"
 import { playerNames } from "./Players.ts"
@@ -60,6 +61,10 @@ const TimesFormat = Schema.Struct({
 })
 export type TimesFormat = typeof TimesFormat.Type
 
+const Tip = AmountWithUnit.check(
+  Schema.makeFilter((wei: bigint) => 2n * wei <= usualMaxPriorityFeePerGas || "at most 2.5 gwei, a node's highest first tip")
+)
+
 const L1 = Schema.Struct({
   baseFees: field(
     "One run for each constant base fee",
@@ -75,6 +80,8 @@ const L1 = Schema.Struct({
     Schema.optionalKey(Day)
   ),
   fork: field("The fork of Ethereum whose gas costs apply", defaulting(L1Fork, newestFork)),
+  tip: field("The priority fee that providers suggest. Default: a tenth of the base fee", Schema.optionalKey(Tip)),
+  needsTip: field("Whether builders refuse less than `tip`. Default: they take any", Schema.optionalKey(Schema.Boolean)),
   seesPending: field(
     "Whether a node sees its rivals' pending updates. If not, it may pay for an update that comes too late",
     defaulting(Schema.Boolean, false)

@@ -2,6 +2,7 @@
  * An answer in words and rows, which the terminal and the report both show.
  */
 import { Array } from "effect"
+import { gwei } from "../../domain/Ether.ts"
 import { forkGas, type L1Fork } from "../../domain/fees/ForkGas.ts"
 import { expensiveWeek } from "../../rollup/deploy/MarketWarnings.ts"
 import type { Change } from "./Advice.ts"
@@ -160,6 +161,11 @@ const gasSources = (fork: L1Fork): Readonly<Record<GasSource, string>> => ({
   "market.gas": "`market.gas`, which also sets the refund. To see a gap, state the real gas in `proving.gas`"
 })
 
+const tipText = ({ tips }: Answer): string =>
+  tips === undefined
+    ? "the priority fee is a tenth of the base fee"
+    : `providers suggest a priority fee of ${gwei(tips.suggested)}, and builders ${tips.wanted > 0n ? "want it" : "take any"}`
+
 export const assumedRows = (answer: Answer): Rows => {
   const { cases, etherPrice, gasSource, provingCost, provingTime, seconds, seed, seesPending, system } = answer
   const provers = listOf(cases[0]!.provers.map(({ count, player }) => `${count} ${player}`))
@@ -172,7 +178,7 @@ export const assumedRows = (answer: Answer): Rows => {
     ["proving", `${system}; a ${answer.sizing ? "half-full batch" : "block"} takes ${timeOf(provingTime)} and costs ${moneyOf(answer, provingCost)}`],
     ["gas of updates", gasSources(answer.fork)[gasSource]],
     ["gas of checkpoints", `${checkpoint} with four validators, and ${payment} to pay the prover fees`],
-    ["L1", "the priority fee is a tenth of the base fee; the rollup's data is not counted"],
+    ["L1", `${tipText(answer)}; the rollup's data is not counted`],
     ["money", `an ether costs $${threeDigits(etherPrice)}; $ stands for the currency of \`etherPrice\``]
   ]
 }

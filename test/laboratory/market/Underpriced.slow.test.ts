@@ -35,3 +35,10 @@ it.each([
   expect(before).toBeGreaterThan(2.5)
   expect(after).toBeLessThan(1)
 })
+
+it("a lone prover's allowance bounds how much of a backlog it proves at a loss", async () => {
+  const market = marketOf(afterRise(setting, 5, { provers: [consenting(1), refusing(2)], shocks: [{ at: "2 hours", provingCost: 5 }] }))
+  const groups = market.groups.map((group) => ({ ...group, lossAllowance: (second) => group.lossAllowance(second) / 100n }))
+  const { samples } = await Effect.runPromise(pureEngine({ ...market, groups }))
+  expect(samples.at(-1).lag / 3_600).toBeGreaterThan(2.5)
+})

@@ -30,8 +30,8 @@ export const headerOf = (number: number) => {
   return { ...refOf(number), stateRoot: hashOf(0), proverFees, proverGasUsed: proverGas }
 }
 
-export const leavesOf = (numbers: ReadonlyArray<number>) =>
-  numbers.map((number) => new Leaf({ blockHash: hashOf(number), prover: provers[number % 3], proverFees, proverGas }))
+export const leavesOf = (numbers: ReadonlyArray<number>, payees = provers) =>
+  numbers.map((number) => new Leaf({ blockHash: hashOf(number), prover: payees[number % payees.length], proverFees, proverGas }))
 
 export const blind = (key) => ({ ...key, IC: key.IC.map(() => ["0", "0", "1"]) })
 
@@ -62,15 +62,15 @@ export const realRollup = Effect.fnUntraced(function*({ rollup: { parameters }, 
   const deployed = yield* freshWorld("receipts", headerOf(0), 4, undefined, parameters, verifier, l1)
   // An estimate repeats a hundred pairings many times, and times out on a busy machine. So the gas limit is fixed.
   const world = { ...deployed, l1: { ...deployed.l1, dryRun: () => Effect.succeed(8_000_000n) } }
-  const pay = (functionName: string) => {
-    return send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName, value: 10n ** 18n })
+  const pay = (functionName: string, value = 10n ** 18n) => {
+    return send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName, value })
   }
   for (const account of accounts) yield* joinTurns(world, account)
   const chain = [genesisCheckpoint(refOf(0), hashOf(0))]
   let tip = 0
-  return Effect.fnUntraced(function*(blocks: number, interval: number) {
+  return Effect.fnUntraced(function*(blocks: number, interval: number, { fees, payees } = {}) {
     const [from, end] = [tip, tip += blocks]
-    const paid = { payment: yield* pay("fund"), deposit: parameters.market && (yield* pay("fundSettlement")) }
+    const paid = { payment: yield* pay("fund", fees), deposit: parameters.market && (yield* pay("fundSettlement")) }
     let checkpoint: number | undefined
     while (chain.at(-1).number < end) {
       chain.push(checkpointOf(chain.at(-1), headerOf(chain.at(-1).number + interval)))
@@ -78,7 +78,7 @@ export const realRollup = Effect.fnUntraced(function*({ rollup: { parameters }, 
     }
     const checkpoints = chain.filter(({ number }) => number > from)
     const shape = { blocks, checkpoints: checkpoints.length, headers: chain.at(-1).number - end }
-    const statement = new Statement({ from: refOf(from), leaves: leavesOf(Array.range(from + 1, end)) })
+    const statement = new Statement({ from: refOf(from), leaves: leavesOf(Array.range(from + 1, end), payees) })
     const proof = prove(blocks, shape.headers)
     const sent = { statement, submitter: provers[0], system: 1, tooFew: 0, checkpoints, ...proof }
     return { shape, ...paid, checkpoint, update: yield* settle(world, sent), lost: yield* settleTooLate(world, sent) }

@@ -1,6 +1,7 @@
 /** The laboratory has the defaults and the costs of a real deployment. */
 import { assert } from "@effect/vitest"
 import { Context, Duration, Effect, Option, Ref, Stream } from "effect"
+import { forkGas } from "../../../src/domain/fees/ForkGas.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { consensusAccount, sendAs } from "../../../src/laboratory/ModelConsensus.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
@@ -28,7 +29,7 @@ virtual("ST-1: a node does not see its rival's pending update, and pays only for
     yield* until("an update", Effect.map(said("StateUpdated"), ({ length }) => length > 0))
     const { transactions } = yield* (yield* ModelChain).head
     const updates = transactions.filter(({ transaction }) => transaction.call.kind === "update")
-    assert.deepStrictEqual(updates.map(({ gasUsed }) => gasUsed), [796_000n, 120_760n])
+    assert.deepStrictEqual(updates.map(({ gasUsed }) => gasUsed), [796_000n + forkGas.Osaka.newPayee, 120_760n])
   }).pipe(inWorld({ provers: [alice, bob], ledger: { length: 8 } })))
 
 virtual("a node's alarms end with its process", () =>

@@ -111,7 +111,7 @@ export class Chain {
   /** Begins the next L1 block. */
   advance(): void {
     this.second += slot
-    this.gasMarket = usualMarket(this.#market.baseFee(this.second))
+    this.gasMarket = usualMarket(this.#market.baseFee(this.second), this.#market.tips?.suggested)
     this.#watchReverts()
   }
 

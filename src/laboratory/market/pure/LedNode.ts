@@ -9,7 +9,8 @@ import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { Leaders, type LedWork } from "../../../domain/planning/Leaders.ts"
 import type { Player } from "../Players.ts"
 import { slot } from "./Chain.ts"
-import { type BlockProof, proofBy, type Proofs, wants, type World } from "./Network.ts"
+import type { Block } from "./Ledger.ts"
+import { type BlockProof, lossOn, proofBy, type Proofs, wants, type World } from "./Network.ts"
 import type { Prover } from "./Prover.ts"
 
 /** What the provers have heard of each unsettled block's proofs. */
@@ -187,10 +188,16 @@ export class LedNode implements Proofs {
     for (const number of open) {
       if (number > last || !this.#hasWorker) return
       const beginsAt = this.#beginsAt(number)
-      const begins = beginsAt <= second && wants(this.#world, this.#prover.group, ledger.block(number))
+      const begins = beginsAt <= second && this.#accepts(ledger.block(number))
       if (begins) this.#prove(number, beginsAt)
       if (begins || beginsAt === Infinity) open.delete(number)
     }
+  }
+
+  /** Draws the block's loss if it does. */
+  #accepts(block: Block): boolean {
+    const { group } = this.#prover
+    return wants(this.#world, group, block) && this.#prover.lose(lossOn(this.#world, group, block))
   }
 
   #prove(number: number, beginsAt: number): void {

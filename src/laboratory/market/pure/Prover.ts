@@ -13,6 +13,8 @@ import { usualClaim, usualClaimGasShare } from "../../../domain/settling/Claimin
 import type { LostRaces } from "../../../domain/settling/LostRaces.ts"
 import type { Readiness } from "../../../domain/settling/RaceOrder.ts"
 import { defaultConfirmations } from "../../../chains/JoinFile.ts"
+import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
+import { allowanceAt, draw, nothingDrawn } from "../../../domain/planning/LossAllowance.ts"
 import type { Books } from "../Books.ts"
 import type { Group } from "../Market.ts"
 import { type Chain, slot } from "./Chain.ts"
@@ -35,6 +37,9 @@ export class Prover {
   readonly #policy: OutboxPolicy
   #spendings: Array<Spending> = []
   #nonce = 0
+  #drawn = nothingDrawn
+  /** When it has offered a tip that builders refuse. */
+  #lowOfferAt: number | undefined
   /** A node sends one transaction at a time. */
   #confirmedAt = 0
 
@@ -70,6 +75,35 @@ export class Prover {
   prove(work: number, from: number, worker = this.workers.indexOf(Math.min(...this.workers))): number {
     this.payFor(work)
     return this.workers[worker] = Math.max(from, this.workers[worker]!) + work / this.group.speed
+  }
+
+  mayLose(loss: bigint): boolean {
+    const { second } = this.#chain
+    return loss === 0n || loss <= allowanceAt(this.#drawn, this.group.lossAllowance(second), 1_000 * second).left
+  }
+
+  /** Draws a loss from its allowance. Returns false if that has too little. */
+  lose(loss: bigint): boolean {
+    const { second } = this.#chain
+    if (!this.mayLose(loss)) return false
+    if (loss > 0n) this.#drawn = draw(this.#drawn, this.group.lossAllowance(second), 1_000 * second, loss)
+    return true
+  }
+
+  /** The bid with which builders take its update now. Undefined while a lower offer waits for its replacement. */
+  included(bid: Bid, wanted: bigint): Bid | undefined {
+    if (bid.fees.maxPriorityFeePerGas >= wanted) return bid
+    const { gasMarket: { baseFee }, second } = this.#chain
+    this.#lowOfferAt ??= second
+    const waits = 1_000 * (second - this.#lowOfferAt) < this.#policy.replaceAfter
+    if (waits || wanted > this.#policy.maxPriorityFeePerGas) return undefined
+    return { ...bid, fees: { maxFeePerGas: 2n * baseFee + wanted, maxPriorityFeePerGas: wanted } }
+  }
+
+  /** Cancels a low offer that a rival's update has made useless. */
+  cancelLowOffer(): void {
+    if (this.#lowOfferAt !== undefined) this.#books.post(this.address, "gas", this.#chain.second, this.#chain.costOf(emptyGas))
+    this.#lowOfferAt = undefined
   }
 
   /** Books the cost of work. */
@@ -117,6 +151,7 @@ export class Prover {
     const at = 1_000 * second
     this.#spendings = this.#spendings.filter((spending) => at - spending.at < day)
     this.#spendings.push({ nonce: this.#nonce++, kind, outcome: "done", cost, at })
+    if (kind === "update") this.#lowOfferAt = undefined
     this.#confirmedAt = second + slot * this.#policy.confirmations
     this.#books.post(this.address, "gas", second, paid)
   }

@@ -7,6 +7,7 @@ import { allowedFrom } from "../../../domain/contracts/Lead.ts"
 import type { Emission } from "../../../domain/contracts/Emission.ts"
 import { type CreditLine, earningsOf, updateCredits } from "../../../domain/contracts/UpdateRewards.ts"
 import { gasOfLostRace, gasOfUpdate, shapeOf, type UpdateShape } from "../../../domain/fees/ReceiptGas.ts"
+import { payeeGas } from "../../../domain/fees/StorageGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import { remembered } from "../../../domain/Remembered.ts"
@@ -114,6 +115,7 @@ export class Race {
     const racers = proposals.flatMap((proposal) => this.#racersOf(proposal)).sort((a, b) => a.sendsAt - b.sendsAt)
 
     let winner: Racer | undefined
+    let hasPending = false
     for (const racer of racers) {
       if (racer.sendsAt > this.#chain.second + moment || (winner !== undefined && this.#market.seesPending)) break
       const { prover } = racer
@@ -123,16 +125,19 @@ export class Race {
         prover.ready = heldBack(prover.ready!)
         continue
       }
+      const included = prover.included(bid.success, this.#market.tips?.wanted ?? 0n)
+      hasPending ||= included === undefined
+      if (included === undefined) continue
       prover.payFor(this.#market.encodeTime ?? this.#market.mergeTime)
       // A relay drops the loser's update. The node then frees its nonce with an empty transaction.
       const lostGas = this.#market.hasRelay ? emptyGas : gasOfLostRace(this.#market.gas, shapeIn(plan))
-      prover.send(weight, bid.success, winner && lostGas)
+      prover.send(weight, included, winner && lostGas)
       if (winner !== undefined) this.#books.counts.lostRaces++
       prover.lostRaces = afterRace(prover.lostRaces, winner === undefined, 1_000 * this.#chain.second)
       winner ??= { ...racer, plan, proofs: racer.proofs.slice(0, plan.pieces.length) }
     }
     if (winner !== undefined) return { proofs: winner.proofs, effects: this.#submit(winner) }
-    if (racers.at(-1)!.sendsAt > this.#chain.second + moment) return undefined
+    if (hasPending || racers.at(-1)!.sendsAt > this.#chain.second + moment) return undefined
     for (const { atAnyPrice, provers, settler } of proposals) {
       if (atAnyPrice && provers.every(({ canSend }) => canSend))
         settler.restsUntil = this.#chain.second + restTime
@@ -252,13 +257,16 @@ export class Race {
     return chooseUpdate(plan, { ...settler.policy, bidFor: (weight) => prover.weigh(weight, atAnyPrice) }, (part) => {
       const credits = creditsOf(part.pieces.length)
       const worth = earningsOf(credits, prover.address) + earningsOf(credits, zeroAddress)
-      return { gas: gasOfUpdate(this.#market.gas, shapeIn(part)), worth }
+      const payees = credits.map(({ account }) => account === zeroAddress ? prover.address : account)
+      const { gas } = this.#market
+      return { gas: gasOfUpdate(gas, shapeIn(part)) + payeeGas(gas.fork, this.#chain.state.vault, payees), worth }
     })
   }
 
   #submit({ plan: { checkpoints, end }, proofs, prover: { address: submitter } }: Racer): ReadonlyArray<Emission> {
     const { at, gasMarket: { baseFee }, second, state: { tip } } = this.#chain
     for (const { prover } of proofs.slice(1)) prover.payFor(this.#market.mergeTime)
+    for (const prover of this.#places.keys()) prover.cancelLowOffer()
     const leaves = proofs.map(({ leaf }) => leaf)
     const update = {
       system: systemId,

@@ -81,7 +81,7 @@ for (const [seconds, orders] of [[120, 0], [9_000, 1]]) {
   story(`OC-8: a buyer waits only briefly for a peer that claims a costly block for ${seconds} s`, function*() {
     const blockTime = ({ header }) => Duration.seconds(header.number === 3 ? seconds : 5)
     yield* startRival(1, [1, 1], { ...consenting(), proofs: { blockTime, jitter: 0 } })
-    yield* pass(25)
+    yield* pass(3)
     const buyer = yield* startBuyer([10, 6], { ...consenting(), prices: { 3: 2n * pay, merge: gwei, submission: gwei } })
     yield* pass(240)
     expect(boughtBy(buyer).filter((block) => block === 3)).toHaveLength(orders)
