@@ -5,7 +5,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, Logger, Ref, Stream } from "effect"
 import type { ConditionCode } from "../../../src/domain/Condition.ts"
-import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
+import { defaultModelLedger, ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import { makeOperator } from "./EagerOperator.ts"
 import { type Operator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
@@ -13,6 +13,9 @@ import { virtual } from "./virtual.ts"
 import { assertSound, hour, minute, said, until, type World, worldOf } from "./world.ts"
 
 const account = simulatedAccount(1)
+
+/** If a backlog raised the price, an hour's fees would exceed the vault, which has an alarm of its own. */
+const price = { ...defaultModelLedger.price, backlogStep: 0n }
 
 interface Outage {
   readonly what: string
@@ -71,7 +74,7 @@ describe("ND-1: an hour without", () => {
           assert.deepStrictEqual(codes, ["", code, ""], "one alarm, and its end")
           assert.isAtMost(lines.length, 5, lines.join("\n"))
           yield* assertSound(node)
-        }).pipe(Effect.provide([worldOf(what, { ledger: { blockTime: Duration.minutes(1), length: 1_000 } }), noting]))
+        }).pipe(Effect.provide([worldOf(what, { ledger: { blockTime: Duration.minutes(1), length: 1_000, price } }), noting]))
       }))
   }
 })
