@@ -8,9 +8,10 @@ import { covers, type FeeSeries, startOf } from "../src/laboratory/market/FeeSer
 import { fittedFees, spikeWeeks } from "../src/laboratory/market/FittedFees.ts"
 import { readFees } from "../src/laboratory/market/Recordings.ts"
 import { costRise, costRiseAmongNodes } from "./market/configured.ts"
-import { combined, kzgBatch, lateness, stallAndVote, userProver } from "./market/drains.ts"
+import { combined, heldRuns, kzgBatch, lateness, stallAndVote, userProver } from "./market/drains.ts"
 import { engines, replay, speed } from "./market/engines.ts"
 import { gas, oneProvider, smallPots, spike } from "./market/gas.ts"
+import { heldRunAmongNodes } from "./market/heldRun.ts"
 import { ledParts } from "./market/led.ts"
 import { outlook } from "./market/outlook.ts"
 import type { Part } from "./market/Part.ts"
@@ -27,6 +28,8 @@ const parts: Readonly<Record<string, Part>> = {
   price,
   "cost-rise": costRise,
   "cost-rise-nodes": costRiseAmongNodes,
+  "held-run": heldRuns,
+  "held-run-nodes": heldRunAmongNodes,
   lateness,
   "user-prover": userProver,
   "stall-and-vote": stallAndVote,
@@ -42,7 +45,18 @@ const parts: Readonly<Record<string, Part>> = {
 }
 
 /** These take long, and chance hardly changes them. */
-const runOnce: ReadonlyArray<string> = ["cost-rise-nodes", "kzg-batch", "one-provider", "outlook", "led-chance", "led-engines", "speed", "engines", "replay"]
+const runOnce: ReadonlyArray<string> = [
+  "cost-rise-nodes",
+  "held-run-nodes",
+  "kzg-batch",
+  "one-provider",
+  "outlook",
+  "led-chance",
+  "led-engines",
+  "speed",
+  "engines",
+  "replay"
+]
 
 const readWeeks = async (csv: string): Promise<FeeSeries> => {
   const fees = await Effect.runPromise(Effect.mapError(readFees(csv), ({ message }) => new BadInput(message)))

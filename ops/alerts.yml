@@ -730,13 +730,21 @@ groups:
           summary: "No prover has settled the waiting blocks for 2.5 hours by default. After twice that time, the rollup's `idleFallback`, L1 offers a bounty to one prover after another. The alarm stays on during those turns."
           description: "Check that provers can reach the validators or the sequencer. Ask them what `lignum status` says. If it says that a proof pays less than their reservation price, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md. Runbook: docs/rollup/watch.md#checkpoints-do-not-settle"
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumPriceRaised
+        expr: "lignum_condition{code=\"PriceRaised\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The provers' price flags have raised the price. Either proving costs more, or a cartel has used a delay. The message says what the vote costs a day."
+          description: "The team must check what proving costs now. If that has not risen, lower the ceiling to the floor at once, because provers can renew the vote: run `lignum terms change --ceiling FLOOR`, and give terms.json to the validators. If it has, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`. Runbook: docs/rollup/terms.md#provers-vote-for-a-higher-price"
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPriceAtCeiling
         expr: "lignum_condition{code=\"PriceAtCeiling\"} == 1"
         labels:
           severity: warning
         annotations:
-          summary: "The provers' price flags ask for more than `price.ceiling`. Either proving costs more, or a cartel has used a delay."
-          description: "Check what proving costs now. If that has not risen, keep the ceiling: the vote decays. Otherwise raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md."
+          summary: "The provers' price flags ask for more than `price.ceiling`. Either proving costs more, or a cartel has used a delay. The message says what the vote costs a day."
+          description: "The team must check what proving costs now. If that has not risen, lower the ceiling to the floor at once, because provers can renew the vote: run `lignum terms change --ceiling FLOOR`, and give terms.json to the validators. If it has, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`. Runbook: docs/rollup/terms.md#provers-vote-for-a-higher-price"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarlyRevert
         expr: "lignum_condition{code=\"EarlyRevert\"} == 1"

@@ -6,17 +6,19 @@ import { Effect, Schema } from "effect"
 import { ProverPrice } from "../../src/domain/Amount.ts"
 import { usualReserveDays } from "../../src/domain/fees/CostRise.ts"
 import { usualMarket } from "../../src/domain/fees/Liveness.ts"
-import { assumedSpeed, deriveSizes, forecast } from "../../src/domain/source/Sizing.ts"
+import { assumedSpeed, deriveSizes, forecast, type ProofSpeed } from "../../src/domain/source/Sizing.ts"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
-import { inWei, provers, run, type Trial, trial, withRelay } from "../../src/laboratory/market/Experiments.ts"
-import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
+import { hour, inWei, provers, run, type Trial, trial, withRelay } from "../../src/laboratory/market/Experiments.ts"
+import { type Group, type Market, marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../src/laboratory/market/NodeEngine.ts"
+import { pureEngine } from "../../src/laboratory/market/PureEngine.ts"
 import { withDefaults } from "../../src/rollup/config/Defaults.ts"
 import { withExpectedRules } from "../../src/rollup/config/MarketTerms.ts"
 import { RollupTerms } from "../../src/rollup/config/RollupTerms.ts"
 import { sizesJson } from "../../src/rollup/config/SizingReview.ts"
 import { workloadOf } from "../../src/rollup/config/Workload.ts"
 import { proposeRise, withRise } from "../../src/rollup/forecast/Reserve.ts"
+import { proposeIdle, withIdle } from "../../src/rollup/forecast/VoteTime.ts"
 import { priceForWorkers } from "../../src/rollup/forecast/WorkerPrice.ts"
 import type { Bar } from "../Report.ts"
 import { type Part, withoutBar } from "./Part.ts"
@@ -29,24 +31,25 @@ const system = { id: "sp1", merges: true, maxBlocks: 64 }
 const termsOf = (json: object): RollupTerms => withDefaults(2, Schema.decodeUnknownSync(RollupTerms)(json), { ...json, source: {} })
 
 /** The team has answered with the scenario's cost of a worker. Each of three provers has the printed workers. */
-export const configured = (usual: Setting, ledRuns: boolean): Setting => {
+export const configured = (usual: Setting, ledRuns: boolean, speed: Partial<ProofSpeed> = {}): Setting => {
   const { etherPrice, l1: { fork }, provers: [{ costPerHour }] } = usual.scenario
   const json = { market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ...ledRuns && { ledRuns } }, settleWithin: "1 hour" }
   const unsized = termsOf({ ...json, blockGas: 2, blockTime: "1 second", checkpointInterval: 1 })
-  const workload = workloadOf(unsized, traffic, system, {}, fork)
-  const sizes = deriveSizes(workloadOf(unsized, traffic, system, {}), 3_600_000)!
+  const workload = workloadOf(unsized, traffic, system, speed, fork)
+  const sizes = deriveSizes(workloadOf(unsized, traffic, system, speed), 3_600_000)!
   const sized = termsOf({ ...json, ...sizesJson(sizes) })
   const floor = priceForWorkers(BigInt(Math.round(1e18 * costPerHour / etherPrice)), assumedSpeed, sizes.blockGas, sized.parameters.shares)
   const priced = { ...sized, price: { ...sized.price, floor: ProverPrice.make(floor) } }
   const plan = { account: {}, hasSource: true, workload, fork, gasPrice: usualMarket(inWei(1)), mindsGas: true }
-  const rise = proposeRise({ ...plan, terms: withExpectedRules(priced, system, fork) }, usualReserveDays)
+  const expected = withExpectedRules(priced, system, fork)
+  const rise = proposeRise({ ...plan, terms: expected }, usualReserveDays)
   const group = provers(usual, 3, { workers: Math.ceil(forecast(workload, sizes).workers / (ledRuns ? 2 : 3)) })
   return withRelay({
     ...usual,
     system,
-    terms: withRise(priced, rise),
+    terms: withIdle(withRise(priced, rise), proposeIdle(expected.parameters, speed.encodeTime)),
     hasSource: true,
-    source: { traffic, speed: {} },
+    source: { traffic, speed },
     scenario: { ...usual.scenario, provers: [group] }
   })
 }
@@ -70,22 +73,53 @@ const riseRows = (id: string, { longestWait, provers: [first] }: Outcome): Reado
   { id: `${id}: an honest prover's profit a day`, value: Number(first!.profitPerDay) / 1e18, unit: "ETH", atLeast: 0 }
 ]
 
+/** The minutes from a rise in cost until a header's price pays for a block's own proof. */
+export const foundAfter = ({ groups, rollup, seconds }: Market, { samples }: Outcome, risenAt: number): number => {
+  const cost = Number(groups[0].reservationPrice(seconds)) / Number(rollup.price.floor)
+  const found = samples.find(({ price, second }) => second > risenAt && price * rollup.parameters.shares.leaf / 10_000 >= cost)
+  return ((found?.second ?? Infinity) - risenAt) / 60
+}
+
+const foundRow = (id: string, market: Market, outcome: Outcome, risenAtHour: number): Bar => {
+  return { id: `${id}: in the headers after`, value: foundAfter(market, outcome, risenAtHour * hour), unit: "min", atMost: 120 }
+}
+
+const withOldCost = (group: Group): Group => ({
+  ...group,
+  costOf: (work) => group.costOf(work, 0),
+  reservationPrice: () => group.reservationPrice(0),
+  flagPolicy: () => group.flagPolicy(0)
+})
+
+/** A known limit, so it has no bars. The small prover's cost stays, and its updates restart the idle clock. */
+const besideSmallProver = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<ReadonlyArray<Bar>> {
+  const id = "cost x5, led runs, beside a small prover"
+  const small = provers(setting, 1, { ...thrifty, name: "small", workers: 2 })
+  const market = marketOf(afterRise(setting, 24, { provers: [provers(setting, 3, thrifty), small] }))
+  const outcome = yield* pureEngine({ ...market, groups: [market.groups[0], withOldCost(market.groups[1]!)] })
+  return [foundRow(id, market, outcome, 6), ...riseRows(id, outcome)].map(withoutBar)
+})
+
 export const costRise: Part = Effect.fnUntraced(function*(usual) {
   const rows: Array<Bar> = []
   for (const [rule, ledRuns] of [["open race", false], ["led runs", true]] as const) {
     const setting = configured(usual, ledRuns)
     const refusing = provers(setting, 2, { ...thrifty, name: "refusing", unblocksAtLoss: false })
     const withOne = afterRise(setting, 24, { provers: [provers(setting, 1, thrifty), refusing] })
+    const market = marketOf(afterRise(setting, 24))
+    const outcome = yield* pureEngine(market)
     rows.push(
-      ...riseRows(`cost x5, ${rule}`, yield* run(afterRise(setting, 24))),
+      withoutBar(foundRow(`cost x5, ${rule}`, market, outcome, 6)),
+      ...riseRows(`cost x5, ${rule}`, outcome),
       ...riseRows(`cost x5, ${rule}, only one takes losses`, yield* run(withOne)).map(withoutBar)
     )
   }
-  return rows
+  return [...rows, ...yield* besideSmallProver(configured(usual, true))]
 })
 
 /** Whole nodes are slow, so the rise comes early, and the run ends six hours after it. */
 export const costRiseAmongNodes: Part = (usual) => {
-  const setting = afterRise(configured(usual, true), 8, { shocks: [{ at: "2 hours", provingCost: 5 }] })
-  return Effect.map(nodeEngine(marketOf(setting)), (outcome) => riseRows("cost x5, led runs, whole nodes", outcome))
+  const id = "cost x5, led runs, whole nodes"
+  const market = marketOf(afterRise(configured(usual, true), 8, { shocks: [{ at: "2 hours", provingCost: 5 }] }))
+  return Effect.map(nodeEngine(market), (outcome) => [foundRow(id, market, outcome, 2), ...riseRows(id, outcome)])
 }

@@ -2,17 +2,18 @@
  * Attempts of provers and users to take the money of a rollup with the values that `lignum configure` writes, under led runs.
  * The attacker is the first group of provers. A gain compares its profit, less what it pays as a user, with an honest run.
  */
-import { Array, Duration, Effect } from "effect"
+import { Array, Duration, Effect, Struct } from "effect"
 import measured from "../../examples/sp1/programs/evm/schedule.json" with { type: "json" }
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
 import { hour, provers, type Trial, trial } from "../../src/laboratory/market/Experiments.ts"
-import { type Group, type Market, marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
+import { type Market, marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
 import { pureEngine } from "../../src/laboratory/market/PureEngine.ts"
 import type { ProverGroup } from "../../src/laboratory/market/Scenario.ts"
 import { cappedRates } from "../../src/rollup/sources/RateCap.ts"
 import type { Bar } from "../Report.ts"
 import { configured, thrifty } from "./configured.ts"
+import { holdingRuns } from "./holding.ts"
 import { type Part, withoutBar } from "./Part.ts"
 
 /** An assumption, in wei. Users also pay the prover price for their execution gas. */
@@ -37,8 +38,7 @@ const spentIn = ({ blocks, perBlock: { checkpoints, proverFees, settlement }, re
   return BigInt(blocks) * (checkpoints + proverFees + settlement) - reserve
 }
 
-const attack = Effect.fnUntraced(function*(id: string, honest: Outcome, market: Market, paid: number = 0): Effect.fn.Return<Array<Bar>> {
-  const outcome = yield* pureEngine(market)
+const compared = (id: string, honest: Outcome, outcome: Outcome, paid: number = 0): Array<Bar> => {
   const profitIn = ({ provers: [own] }: Outcome): number => own!.count * Number(own!.earned - own!.gas - own!.proving)
   return [
     { id: `${id}: gain`, value: 100 * (profitIn(outcome) - paid - profitIn(honest)) / Math.abs(profitIn(honest)), unit: "%", atMost: 10 },
@@ -46,7 +46,11 @@ const attack = Effect.fnUntraced(function*(id: string, honest: Outcome, market: 
     { id: `${id}: the rollup loses`, value: Number(spentIn(outcome) - spentIn(honest)) / 1e18, unit: "ETH" },
     { id: `${id}: longest wait`, value: outcome.longestWait / 60, unit: "min" }
   ]
-})
+}
+
+const attack = (id: string, honest: Outcome, market: Market, paid?: number): Effect.Effect<Array<Bar>> => {
+  return Effect.map(pureEngine(market), (outcome) => compared(id, honest, outcome, paid))
+}
 
 /** The chain keeps 16 workers busy, and the honest provers have 8 together. */
 export const lateness: Part = Effect.fnUntraced(function*(usual) {
@@ -156,13 +160,17 @@ const withStallAndStuffing = (setting: Setting): readonly [Market, number] => {
   return [{ ...stuffed, provingTime }, stallFee + fee]
 }
 
-/** The attacker stops flagging after so many hours, and so settles its runs again. */
-const flaggingFor = (market: Market, hours: number): Market => ({
-  ...market,
-  groups: Array.map(market.groups, (group): Group => {
-    if (group.name !== "attacker") return group
-    return { ...group, flagPolicy: (second) => second < hours * hour ? group.flagPolicy(second) : undefined }
-  })
+/** The attacker has two of four bonds. A file without `market.signalIdle` is a known limit, so it has no bar. */
+export const heldRuns: Part = Effect.fnUntraced(function*(usual) {
+  const pair = (player: PlayerName): Setting => fleet(usual, { hours: 24 }, { count: 2, player })
+  const honest = yield* pureEngine(marketOf(pair("honest")))
+  const setting = pair("strikes")
+  const terms = { ...setting.terms, market: Struct.omit(setting.terms.market!, ["signalIdle"]) }
+  const byDefault = yield* holdingRuns(marketOf({ ...setting, terms }))
+  return [
+    ...compared("hold runs and vote", honest, yield* holdingRuns(marketOf(setting))),
+    ...compared("hold runs and vote, default signalIdle", honest, byDefault).map(withoutBar)
+  ]
 })
 
 /** Known limits that take several rules together, so they have no bars. The attacker has two of four bonds. */
@@ -173,7 +181,6 @@ export const combined: Part = Effect.fnUntraced(function*(usual) {
   const honest = yield* pureEngine(marketOf(pair("honest")))
   const spike = pair("honest", [{ at: "10 hours", for: "8 hours", baseFee: 90 }])
   return [
-    ...yield* attack("book, wait and vote", honest, flaggingFor(marketOf(pair("strikes")), 6)),
     ...yield* attack("vote, then stuff blocks", honest, ...withStallAndStuffing(pair("always-flags"))),
     ...yield* attack("stuff blocks in a gas spike", yield* pureEngine(marketOf(spike)), ...withStuffing(spike))
   ].map(withoutBar)

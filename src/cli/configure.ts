@@ -1,7 +1,7 @@
 /**
  * `lignum configure`: writes the `rollup.json` of an existing chain. As `init` does, it checks first and writes last.
  */
-import { Effect, Schema } from "effect"
+import { Duration, Effect, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { existsSync } from "node:fs"
 import { dirname, relative, resolve } from "node:path"
@@ -119,7 +119,7 @@ const sourceOfKeys = Effect.fnUntraced(function*(folder: string, { kind }: { rea
   return { ...readsNone && { witnesses: false }, ...schedule && { schedule: cappedRates(schedule) } }
 })
 
-const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, chainId: number): Step<{ source: object }> {
+const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, chainId: number): Step<{ market: object; source: object }> {
   const from = (path: string): string => relative(dirname(resolve(given.config)), resolve(path)) || "."
   const source = yield* chooseSource(answers.source, given.finality)
   const isFromVariable = given.l1 === undefined && (yield* l1Variable) !== undefined
@@ -199,7 +199,9 @@ export const configure = Command.make(
 
     const key = yield* prepareKey(given, isDevelopmentChain(chainId))
     const { bonusCap, bonusRamp, ceiling, reserve, signalStep } = preview.rise
+    const { signalIdle } = preview
     const derived = {
+      market: { ...json.market, ...signalIdle && { signalIdle: `${Duration.toMinutes(signalIdle)} minutes` } },
       price: { floor: answers.price || exactAmount(draft.price.floor), ceiling: exactAmount(ceiling) },
       reserve: exactAmount(reserve),
       parameters: {

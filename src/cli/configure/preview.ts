@@ -1,7 +1,7 @@
 /**
  * What follows from the answers to `lignum configure`, before it writes them.
  */
-import { Effect, type FileSystem, Schema } from "effect"
+import { Duration, Effect, type FileSystem, Schema } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
@@ -9,6 +9,7 @@ import type { RiseTerms } from "../../domain/fees/CostRise.ts"
 import { assumedSpeed } from "../../domain/source/Sizing.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
+import { usualFlagAfter } from "../../prover/node/NodeConfig.ts"
 import type { Fact } from "../../rollup/config/Fact.ts"
 import { applyMarket } from "../../rollup/config/MarketChecks.ts"
 import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
@@ -19,12 +20,14 @@ import { presentGas } from "../../rollup/forecast/GasPrice.ts"
 import { proposeRise, reserveFact, withRise } from "../../rollup/forecast/Reserve.ts"
 import { bondFact, proposeBond, ruleGasFacts, sharingFacts } from "../../rollup/forecast/Sharing.ts"
 import { stallWarnings } from "../../rollup/forecast/Stall.ts"
+import { idleWarnings, proposeIdle, voteFacts, withIdle } from "../../rollup/forecast/VoteTime.ts"
 import { priceForWorkers } from "../../rollup/forecast/WorkerPrice.ts"
 import { worstDayFacts } from "../../rollup/forecast/WorstDay.ts"
 
 interface DraftPreview {
   readonly rise: RiseTerms
   readonly bond: bigint
+  readonly signalIdle: Duration.Duration | undefined
   readonly facts: ReadonlyArray<Fact>
   readonly warnings: ReadonlyArray<string>
 }
@@ -52,7 +55,9 @@ export const previewDraft = Effect.fnUntraced(function*(
   const speed = yield* readSpeed(keys)
   yield* applyMarket("these answers", draft, system)
   const l1 = yield* presentGas(draft.l1)
-  const terms = withExpectedRules(draft, system, l1.fork)
+  const usual = withExpectedRules(draft, system, l1.fork)
+  const signalIdle = proposeIdle(usual.parameters, speed.encodeTime)
+  const terms = withIdle(usual, signalIdle)
   const drafted: Plan = {
     terms,
     account: draft.l1,
@@ -72,15 +77,17 @@ export const previewDraft = Effect.fnUntraced(function*(
   return {
     rise,
     bond,
+    signalIdle,
     facts: [
       ...facts,
       ...worstDayFacts(plan),
+      ...voteFacts(plan.terms, Duration.sum(usualFlagAfter, draft.source!.signalDelay)),
       reserveFact(plan.terms),
       ...assumedFacts(speed),
       ...sharingFacts(rulesOf(terms.parameters)),
       ...ruleGas,
       bondFact(terms.parameters, bond)
     ],
-    warnings: [...sizing?.warnings ?? [], ...warnings, ...stallWarnings(plan)]
+    warnings: [...sizing?.warnings ?? [], ...warnings, ...stallWarnings(plan), ...idleWarnings(terms.parameters, speed.encodeTime)]
   }
 })

@@ -23,6 +23,7 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/rollup/recovery.md#restart-the-ledger": ["RestartIgnored", "SourceRestarted", "TotalsTooLow"],
   "docs/rollup/recovery.md#the-chain-rolls-back": ["SourceForked"],
   "docs/rollup/recovery.md#the-chains-finality-stops": ["FinalityStalled"],
+  "docs/rollup/terms.md#provers-vote-for-a-higher-price": ["PriceAtCeiling", "PriceRaised"],
   "docs/rollup/watch.md#checkpoints-do-not-settle": ["TurnsNear"],
   "docs/rollup/watch.md#no-checkpoints-reach-l1": ["CheckpointsStalled", "PostingStalled", "QuorumMissing"],
   "docs/rollup/watch.md#settlement-falls-behind": ["BacklogGrowing"],

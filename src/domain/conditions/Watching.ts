@@ -4,11 +4,12 @@
 import { Schema } from "effect"
 import { installCommand } from "../contracts/Installation.ts"
 import { explainRevivals, lacksVerifier, Revival, revivalCure } from "../contracts/Revival.ts"
-import { ether, shortAmount } from "../Ether.ts"
+import { ether } from "../Ether.ts"
 import { Address } from "../Hash.ts"
 import { spanText, timeOf } from "../SpanText.ts"
 import { L1Fork } from "../fees/ForkGas.ts"
 import { kind } from "./Kind.ts"
+import { raisePrice, voteConditions } from "./Votes.ts"
 
 const when = (left: number): string => left > 0 ? `in ${spanText(left)}` : "now"
 
@@ -19,10 +20,7 @@ const needsSuccessor = "The governor or the validators must install a successor 
 const ifPlanned = (install: string): string =>
   `If that is planned, give the provers any new keys, and ${install}. If not, withdraw it: see docs/rollup/decisions.md.`
 
-const raisePrice = "raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. " +
-  "Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`: see docs/rollup/terms.md."
-
-const ifUnderpriced = `If it says that a proof pays less than their reservation price, ${raisePrice}`
+const ifUnderpriced = `If it says that a proof pays less than their reservation price, ${raisePrice}: see docs/rollup/terms.md.`
 
 export const raisesRefund = "The rollup's team must run `lignum propose upgrade`, which measures the gas again. " +
   "If rollup.json states too little in `market.gas` or `market.verifierGas`, the team must correct that first. " +
@@ -96,14 +94,7 @@ export const watchingConditions = {
     },
     cure: () => `Check that provers can reach the validators or the sequencer. Ask them what \`lignum status\` says. ${ifUnderpriced}`
   }),
-  PriceAtCeiling: kind({
-    severity: "warning",
-    meaning: "The provers' price flags ask for more than `price.ceiling`. Either proving costs more, or a cartel has used a delay.",
-    facts: { ceiling: Schema.BigIntFromString, multiplier: Schema.Finite },
-    message: ({ ceiling, multiplier }) =>
-      `provers have voted for ${Number(multiplier.toFixed(1))} times the floor, and the price stops at its ceiling of ${shortAmount(ceiling)}`,
-    cure: () => `Check what proving costs now. If that has not risen, keep the ceiling: the vote decays. Otherwise ${raisePrice}`
-  }),
+  ...voteConditions,
   EarlyRevert: kind({
     severity: "warning",
     meaning: "The governor has announced the revert of all unsettled checkpoints, without waiting for " +

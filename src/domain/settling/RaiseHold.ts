@@ -19,7 +19,7 @@ export interface HoldFacts {
 }
 
 /** The longest time for which a checkpoint waits because of a hold. It ends well before turns begin. */
-const longestHold = ({ idleFallback }: ProtocolParameters): bigint => 2n * BigInt(idleFallback) / 5n
+export const longestHold = ({ idleFallback }: ProtocolParameters): bigint => 2n * BigInt(idleFallback) / 5n
 
 /** After a hold without a raise, the node rests so many times as long. Other provers evidently do not flag. */
 const restAfterFailure = 6n

@@ -19,6 +19,7 @@ import { bountyAt } from "../contracts/Turns.ts"
 import { raceTerms, type SubmissionTerms, turnTerms } from "../contracts/UpdateRewards.ts"
 import { type LostRaces, startsYielded } from "./LostRaces.ts"
 import type { Waiting } from "./Activity.ts"
+import { fittingHeadStart } from "./Takeover.ts"
 import type { Turn } from "./Turn.ts"
 
 /** A live checkpoint beyond the tip. */
@@ -169,12 +170,18 @@ const revertOf = (rollup: RollupFacts, { proofDeadline }: ProtocolParameters) =>
   return { step: { _tag: "AnnounceRevert", oldest: checkpoint } as const, isDue: true }
 }
 
-/** The time by which the first goes earlier in a race than the second. */
-const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImpatient: boolean): number => {
+/**
+ * The time by which the first goes earlier in a race than the second.
+ *
+ * @param fitting the longest one that ends before flags count. It is ignored if no proof for L1 fits into it.
+ */
+const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImpatient: boolean, fitting: number): number => {
   // A node without patience still lets others finish their proofs for L1.
   const least = leastHeadStart(policy.parameters, policy.headStart, isImpatient)
   if (policy.scalesHeadStart !== true) return least
-  return Math.max(scaledHeadStart(least, assembly?.took ?? 0, policy.patience), least + (policy.statedAssembly ?? 0))
+  const shortest = least + (policy.statedAssembly ?? 0)
+  const learned = Math.max(scaledHeadStart(least, assembly?.took ?? 0, policy.patience), shortest)
+  return fitting < shortest ? learned : Math.min(learned, fitting)
 }
 
 /** Since when the tip could be continued. Proofs from before the node's start count as old as L1's idle time. */
@@ -300,7 +307,9 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   const racers = absent === undefined ? provers : new Set([...provers].filter((prover) => !absent.has(prover)))
   const starts = startsBehind(me, tip.hash, racers) + startsYielded(parameters, before.lostRaces, racers.size, now)
   const yielded = isDesignated || facts.outrunBy === undefined ? 0 : waitForFaster(facts.outrunBy, patience)
-  const until = Math.ceil(ready.at + startsInRun(lead, me, starts, absent) * headStartOf(before, policy, atAnyPrice) + yielded)
+  const place = startsInRun(lead, me, starts, absent)
+  const fitting = lead?.leader === undefined ? Infinity : fittingHeadStart(parameters, racers.size, place)
+  const until = Math.ceil(ready.at + place * headStartOf(before, policy, atAnyPrice, fitting) + yielded)
   const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const
   const submit = { _tag: "Submit", plan, open, terms: terms.success, ...led && { waits: led } } as const
   const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready, revertible })

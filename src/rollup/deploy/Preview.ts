@@ -17,6 +17,7 @@ import { trafficWarnings } from "../config/TrafficReview.ts"
 import { assumedFacts, sourceWorkload } from "../config/Workload.ts"
 import { changedBy, forecastRollup, type Plan, type RollupForecast } from "../forecast/Forecast.ts"
 import { type PresentGas, presentGas } from "../forecast/GasPrice.ts"
+import { idleWarnings } from "../forecast/VoteTime.ts"
 import type { Refund } from "../refund/Refunds.ts"
 import { advanceOf, reserveOf, type RollupTerms } from "../config/RollupTerms.ts"
 import type { SourceFinding } from "../sources/SourceCheck.ts"
@@ -150,6 +151,7 @@ export const showPreview = (
       ...file.source?.closeOnPause === false ? yield* cutWarnings(rollup) : [],
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
       ...baseFee === undefined ? [] : [...marketWarnings(file, baseFee), ...incentiveWarnings(file)],
+      ...baseFee === undefined ? [] : idleWarnings(file.parameters, rollup.speed.encodeTime),
       ...sharingWarnings(file, rollup.speed.encodeTime),
       ...governance.warnings,
       ...refunds.flatMap(({ warning }) => warning ?? [])

@@ -3,6 +3,7 @@
  */
 import { Duration, Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
+import { signalOne } from "../../domain/Block.ts"
 import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { blockCost } from "../../domain/fees/FundDeposit.ts"
@@ -53,8 +54,15 @@ function* backlogConditions({ l1: { time }, settling }: Summary, rollup: RollupC
   yield { _tag: "BacklogGrowing", blocks: growth.blocks, within: time - growth.since, lag }
 }
 
-function* priceConditions({ price: { multiplier } }: Summary, { price: { ceiling, floor } }: RollupConfig): Generator<Condition> {
-  if (ceiling !== undefined && Number(floor) * multiplier > Number(ceiling)) yield { _tag: "PriceAtCeiling", ceiling, multiplier }
+/** The cost is that at the floor. Where demand has raised the price, the vote multiplies that too. */
+function* priceConditions({ price: { gasPerDay, multiplier } }: Summary, rollup: RollupConfig, hasSequencer: boolean): Generator<Condition> {
+  if (multiplier <= 1) return
+  const { ceiling, floor } = rollup.price
+  const voted = floor * BigInt(Math.round(multiplier * Number(signalOne))) / signalOne
+  const isCapped = ceiling !== undefined && voted > ceiling
+  const extra = (isCapped ? ceiling : voted) - floor
+  const vote = { multiplier, floor, hasSequencer, ...gasPerDay !== null && { dailyCost: extra * BigInt(gasPerDay) } }
+  yield isCapped ? { _tag: "PriceAtCeiling", ...vote, ceiling } : { _tag: "PriceRaised", ...vote }
 }
 
 function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: number): Generator<Condition> {
@@ -77,12 +85,13 @@ function* moneyConditions(summary: Summary, rollup: RollupConfig, leastDays: num
 export const conditionsOf = (
   summary: Summary,
   rollup: RollupConfig,
-  before: ReadonlyArray<ConditionCode> = []
+  before: ReadonlyArray<ConditionCode> = [],
+  hasSequencer: boolean = false
 ): ReadonlyArray<Condition> => [
   ...progressConditions(summary, rollup),
   ...backlogConditions(summary, rollup, before.includes("BacklogGrowing")),
-  ...priceConditions(summary, rollup),
-  ...moneyConditions(summary, rollup, before.includes("PayerRunningOut") ? lowDays.end : lowDays.begin)
+  ...moneyConditions(summary, rollup, before.includes("PayerRunningOut") ? lowDays.end : lowDays.begin),
+  ...priceConditions(summary, rollup, hasSequencer)
 ]
 
 const successorHeadline = (successor: Summary["successor"]): string => {
@@ -99,6 +108,8 @@ const headlinesOf = ({ l1: { time }, progress, settling: { deadlines }, successo
   ValidatorBehind: "a validator is behind the chain",
   SuccessorPending: successorHeadline(successor),
   CheckpointsStalled: "no new checkpoints",
+  PriceRaised: "provers have voted the price up",
+  PriceAtCeiling: "provers ask for more than the price ceiling",
   FundRunningOut: "the fund is running out",
   RefundTooLow: "the refund does not cover updates",
   PayerRunningOut: "the paying account is running out",

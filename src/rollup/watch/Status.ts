@@ -121,7 +121,13 @@ export interface Summary {
     readonly quorum: number
   }
   /** For one unit of prover gas. `paidWei` is the mean of the newest checkpoint that added prover gas. */
-  readonly price: { readonly paidWei: bigint | null; readonly floorWei: bigint; readonly multiplier: number }
+  readonly price: {
+    readonly paidWei: bigint | null
+    readonly floorWei: bigint
+    readonly multiplier: number
+    /** The prover gas of a day, at the pace of the window's checkpoints. */
+    readonly gasPerDay: number | null
+  }
   /** `null` if the rollup has none. */
   readonly fund: Runway | null
   readonly reserve: Runway

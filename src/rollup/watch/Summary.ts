@@ -106,6 +106,13 @@ const pricePaid = (chain: ReadonlyArray<CheckpointRegistered>): bigint | null =>
   return newest === undefined || before === undefined ? null : (newest.fees - before.fees) / (newest.gas - before.gas)
 }
 
+const gasPerDayIn = (chain: ReadonlyArray<CheckpointRegistered>): number | null => {
+  const [newest, oldest] = [chain[0], chain.at(-1)]
+  if (newest === undefined || oldest === undefined || timeOf(newest) === timeOf(oldest)) return null
+  const gas = newest.checkpoint.totalProverGas - oldest.checkpoint.totalProverGas
+  return Math.round(Number(gas) * day / (timeOf(newest) - timeOf(oldest)))
+}
+
 const runway = (balanceWei: bigint, spent: bigint | null, window: Summary["window"]): Runway => {
   if (window === null || spent === null) return { balanceWei, perDayWei: null, days: null }
   const perDayWei = spent > 0n ? spent * BigInt(day) / BigInt(window.to - window.from) : 0n
@@ -186,7 +193,12 @@ export const summarize = (reading: Reading, config: RollupConfig, told: Told): S
     absentLeaders: bookedRuns ? absentAmong(bookedRuns.missed) : absentLeadersIn(events, standing, rulesOf(parameters)),
     bookedRuns,
     governance: governanceOf(standing),
-    price: { paidWei: pricePaid(chain), floorWei: price.floor, multiplier: Number(multiplier) / Number(signalOne) },
+    price: {
+      paidWei: pricePaid(chain),
+      floorWei: price.floor,
+      multiplier: Number(multiplier) / Number(signalOne),
+      gasPerDay: gasPerDayIn(chain)
+    },
     fund: hasFund(parameters) ? runway(fund, fundCostOf(events), window) : null,
     reserve: runway(reserve, drawnFrom("protocol", events), window),
     account: account && { ...Struct.omit(account, ["balance"]), ...runway(account.balance, costOf(reading), window) },

@@ -118,7 +118,7 @@ export class Watcher {
     const config = { ...stated, parameters: read.parameters ?? stated.parameters }
     const termsChanges = terms && standingChanges(terms.changes).map(({ fromBatch }) => fromBatch)
     const summary = summarize(reading, config, { ...told, termsChanges, plannedWait: this.#plannedWait(read, config) })
-    const found = conditionsOf(summary, config, this.#raised)
+    const found = conditionsOf(summary, config, this.#raised, join.source === undefined)
     const keepsBatchOpen = join.source !== undefined && !join.source.closeOnPause && !running?.isDisputed("source.closeOnPause")
     const evidence = { reading, summary, config, found, keepsBatchOpen, validators: told.validators }
     const overdue = findOverdue(evidence, this.#raised.includes("SettlementOverdue"))

@@ -307,6 +307,29 @@ describe("ST-12: led runs", () => {
     assert.notProperty(stepAt(60n), "waits")
   })
 
+  /** The minutes for which the last of so many provers waits in a run that has opened after 27. */
+  const lastWait = (signalIdle, count, memory) => {
+    const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 2, leadTime: 1_440, signalIdle: 60 * signalIdle }
+    const parameters = new ProtocolParameters({ ...defaults, market })
+    const policy = { parameters, patience: 960_000, headStart: undefined, scalesHeadStart: true, statedAssembly: 60_000 }
+    const lead = { leader: other, deputy: { prover: prover(3), from: 0n }, lastBlock: 2, endsAt: 0n }
+    const provers = new Set(Array.from({ length: count - 1 }, (_, i) => prover(2 + i)))
+    return decide({ rollup: { lead, provers }, policy, memory: { ...fresh, assembly: { of: "", took: 60_000 }, ...memory } }).goesAt / 60_000
+  }
+
+  it.each([
+    ["among 8 provers", 8, {}],
+    ["among 100 provers", 100, {}],
+    ["after a leader has overtaken it late", 4, { assembly: { of: "", took: 480_000 } }],
+    ["after lost races", 4, { lostRaces: { count: 2, at: 0 } }]
+  ])("FM-7: a rival has time for its update before flags count, %s", (_, count, memory) => {
+    assert.isAtMost(27 + lastWait(41, count, memory) + 1.4, 41)
+  })
+
+  it("head starts stay as they are if they fit, or if no proof for L1 would", () => {
+    assert.deepStrictEqual([lastWait(41, 4), lastWait(28, 4)], [9.6, 9.6])
+  })
+
   it("a deputy's head start behind the leader has passed when its time comes", () => {
     const policy = { headStart: 9 }
     const { memory } = decide({ rollup: asDeputy(61n), policy })

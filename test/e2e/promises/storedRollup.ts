@@ -61,8 +61,8 @@ export const openStage = Effect.fnUntraced(function*(l1State) {
     chain: createTestClient({ mode: "anvil", transport: http(l1) }).extend(publicActions),
     source: `"${process.execPath}" "${join(packageRoot, "test/rollup/validator/chain.mjs")}" "${join(outside, "chain.json")}"`,
     // The source's command must not read half a file.
-    setHeight: (final, usage = undefined) => {
-      writeFileSync(join(outside, "next.json"), JSON.stringify({ final, usage }))
+    setHeight: (final, usage = undefined, pause = undefined) => {
+      writeFileSync(join(outside, "next.json"), JSON.stringify({ final, pause, usage }))
       renameSync(join(outside, "next.json"), join(outside, "chain.json"))
     },
     addKeys: (checkout) => cpSync(join(checkout, "examples/cometbft/keys"), join(folder, "keys"), { recursive: true })

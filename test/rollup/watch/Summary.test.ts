@@ -45,7 +45,7 @@ it.for([[11n, 1], [12n, 0]])("an account's alarm ends at four days: %s ETH", ([b
 it.for([
   ["a deposit is no cost", {}, { account: { days: 100 }, fund: { days: 2 }, reserve: { perDayWei: 0n, days: null } }],
   ["a block with a bonus counts once", {}, { provers: [{ share: 0.75 }, { share: 0.25 }] }],
-  ["the price is that of the checkpoints", {}, { price: { paidWei: 12_500_000_000n, multiplier: 1.25 } }],
+  ["the price is that of the checkpoints", { multiplier: 1_250_000n }, { price: { paidWei: 12_500_000_000n, multiplier: 1.25 } }],
   ["an update does not restart the lag", { tip: 2 }, { settling: { lag: 6 * hour, isLagExact: true } }],
   ["older checkpoints may wait", { tip: 2, shown: events.slice(3) }, { settling: { isLagExact: false } }],
   ["no events, no estimates", { shown: [] }, { window: null, account: { perDayWei: null }, provers: [{ share: null }] }],

@@ -64,7 +64,7 @@ export const readingOf = ({ after = 0, balance = 300n * eth, shown = events, ...
     validatorCount: 4,
     proverCount: 1,
     provers: [alice],
-    multiplier: 1_250_000n,
+    multiplier: 1_000_000n,
     reserve: eth,
     fund: 2n * eth,
     owed: 0n,

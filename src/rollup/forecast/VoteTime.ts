@@ -1,0 +1,87 @@
+/**
+ * Proposes the `signalIdle` of a rollup with led runs, and says how long provers then need to raise the price.
+ * Times are in milliseconds.
+ */
+import { Duration } from "effect"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { longestHold } from "../../domain/settling/RaiseHold.ts"
+import { takeoverTime } from "../../domain/settling/Takeover.ts"
+import { assumedSpeed } from "../../domain/source/Sizing.ts"
+import { spanText } from "../../domain/SpanText.ts"
+import type { Fact } from "../config/Fact.ts"
+import { withChangedRules } from "../config/MarketTerms.ts"
+import type { RollupTerms } from "../config/RollupTerms.ts"
+
+const minute = 60_000
+
+const toWholeMinutes = (time: number): number => minute * Math.ceil(time / minute)
+
+/** With the step that `configure` writes, so many raises reach its ceiling. Each takes an epoch. */
+const raises = 3
+
+const votingTime = ({ signalEpoch }: ProtocolParameters): number => 1_000 * raises * signalEpoch
+
+/** With a longer `signalIdle`, honest provers end their hold before they have voted for the whole rise. */
+const longestIdle = (parameters: ProtocolParameters): number => {
+  return 1_000 * Number(longestHold(parameters)) - votingTime(parameters)
+}
+
+/**
+ * In whole minutes. Undefined in the open race, where no prover can hold a run.
+ *
+ * @param encodeTime of the proof for L1
+ */
+export const proposeIdle = (
+  parameters: ProtocolParameters,
+  encodeTime: number = assumedSpeed.encodeTime
+): Duration.Duration | undefined => {
+  const { leadTime, signalIdle } = rulesOf(parameters)
+  if (!leadTime) return undefined
+  const wanted = Math.min(takeoverTime(parameters, encodeTime), longestIdle(parameters))
+  return Duration.millis(toWholeMinutes(Math.max(wanted, 1_000 * signalIdle)))
+}
+
+export const withIdle = <Terms extends RollupTerms>(terms: Terms, signalIdle: Duration.Duration | undefined): Terms => {
+  if (signalIdle === undefined) return terms
+  const stated = { ...terms, market: { ...terms.market, signalIdle } }
+  return withChangedRules(stated, { signalIdle: Duration.toSeconds(signalIdle) })
+}
+
+/** Also for `deploy`, because the file, the traffic or the proof system may have changed since `configure`. */
+export function* idleWarnings(
+  parameters: ProtocolParameters,
+  encodeTime: number = assumedSpeed.encodeTime
+): Generator<string> {
+  const { leadTime, signalIdle } = rulesOf(parameters)
+  const needed = toWholeMinutes(takeoverTime(parameters, encodeTime))
+  if (!leadTime || needed <= 1_000 * signalIdle) return
+  const cure = needed <= longestIdle(parameters)
+    ? `Before you deploy, write \`market.signalIdle\` "${needed / minute} minutes" into rollup.json. It is permanent`
+    : "A `market.signalIdle` of that length would also stop honest votes, so lower `market.leadTime`, " +
+      "or make the proof for L1 faster"
+  yield `price flags count after ${spanText(1_000 * signalIdle)}, but rivals may need ${spanText(needed)} to settle ` +
+    `a run that its leader holds back. So an operator with two bonds can vote the price up. ${cure}`
+}
+
+/**
+ * The longest time from a rise in cost until headers have the price ceiling. The idle clock starts only with the
+ * first checkpoint that provers leave unsettled.
+ *
+ * @param delays the provers' `flagging.flagAfter`, and `source.signalDelay`
+ */
+export const discoveryTime = (terms: RollupTerms, delays: Duration.Duration): number => {
+  const { blockTime, checkpointInterval, parameters } = terms
+  const untilFlags = checkpointInterval * Duration.toMillis(blockTime) + 1_000 * rulesOf(parameters).signalIdle
+  return toWholeMinutes(untilFlags + votingTime(parameters) + Duration.toMillis(delays))
+}
+
+export function* voteFacts(terms: RollupTerms, delays: Duration.Duration): Generator<Fact> {
+  const { leadTime, signalIdle } = rulesOf(terms.parameters)
+  const why = leadTime ? ", so that rivals can first settle a held run" : ""
+  yield ["flags count after", spanText(1_000 * signalIdle), `without an update${why}. \`market.signalIdle\` is permanent`]
+  const time = spanText(discoveryTime(terms, delays))
+  yield 1_000 * signalIdle <= longestIdle(terms.parameters)
+    ? ["a rise in cost", `up to ${time}`, "until votes bring the price to its ceiling, if all provers vote"]
+    : ["a rise in cost", "needs the team", "because provers may settle before their votes count: see docs/rollup/terms.md"]
+}

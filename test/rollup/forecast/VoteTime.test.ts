@@ -1,0 +1,35 @@
+import { Duration, Struct } from "effect"
+import { expect, it } from "vitest"
+import { configured } from "../../../bench/market/configured.ts"
+import { usualSetting } from "../../../bench/market/usual.ts"
+import { marketOf } from "../../../src/laboratory/market/Market.ts"
+import { idleWarnings, proposeIdle, voteFacts, withIdle } from "../../../src/rollup/forecast/VoteTime.ts"
+
+const withoutIdle = (ledRuns) => {
+  const setting = configured(usualSetting(1), ledRuns)
+  return marketOf({ ...setting, terms: { ...setting.terms, market: Struct.omit(setting.terms.market, ["signalIdle"]) } }).terms
+}
+const [led, open] = [true, false].map(withoutIdle)
+const warningOf = ({ parameters }, seconds) => [...idleWarnings(parameters, 1_000 * seconds)].join()
+
+it("a file without signalIdle keeps its contracts, and the open race needs none", () => {
+  expect(led.parameters.market).toMatchObject({ leadTime: 24 * 60, signalIdle: 28 * 60 })
+  expect([proposeIdle(open.parameters), warningOf(open, 600)]).toEqual([undefined, ""])
+})
+
+it.each([[6, 31], [60, 41], [240, 74]])("a proof for L1 of %i s needs %i minutes, which ends the warning", (seconds, minutes) => {
+  const proposed = proposeIdle(led.parameters, 1_000 * seconds)
+  expect(Duration.toMinutes(proposed)).toBe(minutes)
+  expect(warningOf(led, seconds)).toContain(`\`market.signalIdle\` "${minutes} minutes"`)
+  expect(warningOf(withIdle(led, proposed), seconds)).toBe("")
+})
+
+it("a very slow proof gets a warning, and no value that would stop honest votes", () => {
+  const proposed = proposeIdle(led.parameters, 600_000)
+  expect(Duration.toMinutes(proposed)).toBe(90)
+  expect(warningOf(withIdle(led, proposed), 600)).toContain("make the proof for L1 faster")
+})
+
+it.each([[41, "up to 1 h 49 min"], [91, "needs the team"]])("with %i minutes, a rise in cost: %s", (minutes, text) => {
+  expect([...voteFacts(withIdle(led, Duration.minutes(minutes)), Duration.minutes(25))][1][1]).toBe(text)
+})
