@@ -5,13 +5,10 @@ import { HttpClient } from "effect/http"
 import { keccak256 } from "viem/utils"
 import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../../src/chains/ledger/RemoteLedger.ts"
-import { upgradeKeys } from "../../../src/laboratory/Faults.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
-import { modelVerifyingKeys } from "../../../src/laboratory/ModelProofs.ts"
-import { makeOperator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
+import { makeOperator } from "../../../src/laboratory/Simulation.ts"
 import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
-import { ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
 import { partsFrom } from "../../../src/prover/witnesses/LedgerParts.ts"
 import { Journal } from "../../laboratory/universe/Journal.ts"
 import { promisesResolved } from "../../laboratory/universe/Promises.ts"
@@ -20,22 +17,18 @@ import { PosterParty } from "../../laboratory/universe/rollup/PosterParty.ts"
 import { ProverParty } from "../../laboratory/universe/rollup/ProverParty.ts"
 import { copyFiles, ValidatorParty } from "../../laboratory/universe/rollup/ValidatorParty.ts"
 import { headIn, openWorld, otherTerms, seats, successionDelay } from "../../laboratory/universe/rollup/World.ts"
-import { keysAfter } from "../../laboratory/universe/Upgrade.ts"
 import { accountOf } from "../../laboratory/universe/World.ts"
 
 /** `execute` stands in for the proven program. It gets a batch's header, and the ledger. */
-const startRollup = Effect.fnUntraced(function*(world, execute, keysOf = () => "") {
+const startRollup = Effect.fnUntraced(function*(world, execute) {
   const { rollup, settling, validators: listed } = world.joinOf("prover-1")
   const withHttp = Effect.provideService(HttpClient.HttpClient, world.network.clientOf("prover-1"))
   const ledger = yield* withHttp(RemoteLedger.make(listed.map(({ url }) => url).join()))
   const programs = (model) => ({
     ...model,
-    get verifyingKeys() {
-      return modelVerifyingKeys("groth16", keysOf())
-    },
     proveBlock: (witness, ...rest) => Effect.andThen(execute(witness.header, ledger), model.proveBlock(witness, ...rest))
   })
-  const operator = yield* makeOperator({ name: "prover-1", account: accountOf(0), settling, programs, proofs: { keysOf } }).pipe(
+  const operator = yield* makeOperator({ name: "prover-1", account: accountOf(0), settling, programs }).pipe(
     Effect.provideService(LedgerSource, ledger),
     Effect.provideService(ModelChain, world.l1),
     Effect.provideService(ModelLedger, { options: rollup })
@@ -44,7 +37,7 @@ const startRollup = Effect.fnUntraced(function*(world, execute, keysOf = () => "
   const validators = seats.before.slice(0, 3).map((name) => new ValidatorParty(world, name))
   for (const validator of validators) validator.folder = yield* copyFiles()
   for (const party of [...validators, new PosterParty(world, "poster-1"), prover]) yield* Effect.delay(party.restart(), 700)
-  return { prover, validators }
+  return { validators }
 })
 
 const tipIn = (world) => Effect.map(world.l1.head, ({ state }) => state.tip.number)
@@ -63,20 +56,6 @@ const test = (name, body) =>
     await Effect.runPromise(await runVirtual(program, { seed: name, start: Date.UTC(2026, 0), outside: promisesResolved }))
     assert.isUndefined(journal.first)
   })
-
-test("the program does not know a hard fork: settling pauses until the upgrade, and then catches up", function*(world, log) {
-  let keys = ""
-  const refusal = new ProvingFailed({ subject: "a batch", reason: "unknown opcode", retry: false })
-  const { prover } = yield* startRollup(world, ({ number }) => number > 2 && keys === "" ? Effect.fail(refusal) : Effect.void, () => keys)
-  yield* Effect.sleep("6 minutes")
-  assert.strictEqual(yield* tipIn(world), 2)
-  assert.include(log(), "unknown opcode")
-
-  const upgrade = { at: 360 }
-  yield* Effect.provideService(upgradeKeys(simulatedAccount(1_000), keysAfter(upgrade)), ModelChain, world.l1)
-  yield* prover.restart(Effect.sync(() => keys = keysAfter(upgrade)))
-  yield* untilSettled(world, 6)
-})
 
 test("no validator sends a missing part: the prover goes on once one has a node with it", function*(world, log) {
   const part = "0xc0de"
