@@ -167,7 +167,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Proofs at a loss have used over half of `work.lossAllowance`, which refills evenly in 24 hours."
+          summary: "Proofs at a loss have used over half of `work.lossAllowance`, or a block waits for it. It refills evenly in 24 hours."
           description: "If this lasts, ask the rollup's team to raise `price.floor`. To lose less, lower `work.lossAllowance`. If settlement waits for it, raise it."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumCheckpointTooFar

@@ -112,14 +112,18 @@ const limitUnits: Readonly<Record<string, string>> = {
   "settling.grossDailyBudget": "ETH",
   "settling.maxLoss": "ETH",
   "settling.maxFeePerGas": "gwei",
-  "settling.maxPriorityFeePerGas": "gwei"
+  "settling.maxPriorityFeePerGas": "gwei",
+  "work.lossAllowance": "ETH"
 }
+
+/** What a limit keeps the node from, by its section. */
+const limited: Readonly<Record<string, string>> = { buying: "buy", settling: "send", work: "unblock" }
 
 const warnOfLowLimits = (node: NodeConfig): Effect.Effect<void> =>
   Effect.forEach(Object.entries(limitUnits), ([name, unit]) => {
     const wei = valueAt(node, name)
     if (typeof wei !== "bigint" || wei === 0n || wei >= suspiciouslyLow) return Effect.void
-    const effect = `the node may ${name.startsWith("buying") ? "buy" : "send"} nothing`
+    const effect = `the node may ${limited[name.split(".")[0]!]} nothing`
     return Effect.logWarning(`${name} is only ${wei} wei, so ${effect}: if you mean ${unit}, write "${wei} ${unit}"`)
   }, { discard: true })
 

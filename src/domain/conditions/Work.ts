@@ -9,6 +9,7 @@ import { Address } from "../Hash.ts"
 import { shellCommand } from "../ShellCommand.ts"
 import { kind } from "./Kind.ts"
 import { countOf } from "../CountText.ts"
+import { ether } from "../Ether.ts"
 import { explainAllowance, LossAllowance } from "../planning/LossAllowance.ts"
 
 const tellTheTeam = "If other provers fail at the same block, for example because it is too large, send this message to " +
@@ -111,9 +112,10 @@ export const workConditions = {
   }),
   LossAllowanceLow: kind({
     severity: "warning",
-    meaning: "Proofs at a loss have used over half of `work.lossAllowance`, which refills evenly in 24 hours.",
-    facts: LossAllowance.fields,
-    message: (allowance) => `only ${explainAllowance(allowance)}`,
+    meaning: "Proofs at a loss have used over half of `work.lossAllowance`, or a block waits for it. It refills evenly in 24 hours.",
+    facts: { ...LossAllowance.fields, needed: Schema.optionalKey(Schema.BigIntFromString) },
+    message: ({ needed, ...allowance }, { one }) =>
+      explainAllowance(allowance) + (needed === undefined ? "" : `, and a ${one} waits that would lose ${ether(needed)}`),
     cure: () =>
       "If this lasts, ask the rollup's team to raise `price.floor`. To lose less, lower `work.lossAllowance`. " +
       "If settlement waits for it, raise it."

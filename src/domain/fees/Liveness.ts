@@ -29,8 +29,10 @@ export interface LivenessTerms {
   readonly seesPending?: boolean
   /** Whether nodes have the two providers that must confirm earnings before these offset the budget. */
   readonly confirmsEarnings?: boolean
-  /** The tip that builders want. Default: a tenth of the base fee, about what a node offers where more makes a loss. */
+  /** The tip that providers suggest. Default: a tenth of the base fee. */
   readonly tip?: bigint | undefined
+  /** Whether builders refuse less. */
+  readonly needsTip?: boolean
   readonly settling: {
     readonly blocksPerUpdate: number
     readonly maxBlocks: number
@@ -54,6 +56,9 @@ export interface LiveLimit {
 export const usualMarket = (baseFee: bigint, priorityFee: bigint = baseFee / 10n): GasMarket => ({ baseFee, priorityFee })
 
 const costOf = ({ tip }: LivenessTerms, gas: bigint, baseFee: bigint): bigint => gas * (baseFee + usualMarket(baseFee, tip).priorityFee)
+
+/** Where the suggested tip would make a loss, a node offers about the default one (ND-3). */
+const atLowestTip = (terms: LivenessTerms): LivenessTerms => terms.needsTip ? terms : { ...terms, tip: undefined }
 
 /** The highest base fee, up to 2^50 wei, at which a condition holds that holds at all lower ones. */
 const highestFee = (holds: (baseFee: bigint) => boolean): bigint => {
@@ -162,7 +167,7 @@ export const liveUpTo = (terms: LivenessTerms, provers: number): LiveLimit => {
     withinBudget(terms, provers, "dailyBudget"),
     withinBudget(terms, provers, "grossDailyBudget"),
     { baseFee: highestFee((fee) => costOf(terms, 1n, fee) <= maxFeePerGas), limitedBy: "maxFeePerGas" },
-    ...maxLoss === undefined ? [] : [withinLoss(terms, provers, maxLoss)]
+    ...maxLoss === undefined ? [] : [withinLoss(atLowestTip(terms), provers, maxLoss)]
   ]
   return limits.reduce((lowest, each) => each.baseFee < lowest.baseFee ? each : lowest)
 }
@@ -176,7 +181,7 @@ export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: big
   highestFee((baseFee) => {
     const earned = earningsOf(terms, baseFee, 1) - provingCost * BigInt(usualBlocks(terms))
     return earned >=
-      costOf(terms, usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms), terms.fork), baseFee)
+      costOf(atLowestTip(terms), usualUpdate(terms) + losersOf(terms, provers) * lateUpdateGas(usualBlocks(terms), terms.fork), baseFee)
   })
 
 /** Both limits for people, for three provers and for one. */

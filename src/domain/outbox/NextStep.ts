@@ -143,11 +143,13 @@ const lowOffer = (policy: OutboxPolicy, facts: AccountFacts, weight: Weight, bou
   return replacement && Result.isSuccess(replacement) ? low : undefined
 }
 
-/** Recognises such an offer by its fees, so also after a restart or a change of the base fee. */
+/** Recognises such an offer by its fees, so also after a restart. A spike of the base fee is still waited out. */
 const isLowOffer = (policy: OutboxPolicy, facts: AccountFacts, fees: Fees): boolean => {
   const { baseFee, priorityFee } = marketWithin(policy, facts.market)
   const tip = fees.maxPriorityFeePerGas
-  return tip <= lowTipAt(policy, fees.maxFeePerGas - tip) && tip < priorityFee && lowTipAt(policy, baseFee) < priorityFee
+  const wasLow = tip <= lowTipAt(policy, fees.maxFeePerGas - tip)
+  const lacksMainlyTip = tip < priorityFee && baseFee - fees.maxFeePerGas < priorityFee
+  return wasLow && lacksMainlyTip && lowTipAt(policy, baseFee) < priorityFee
 }
 
 /** Everything that the next step follows from. */

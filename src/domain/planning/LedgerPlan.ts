@@ -32,8 +32,7 @@ export interface LedgerPlannerSettings {
   readonly mergeUpTo: number
   /** The most blocks that one proof adds to another, or 0 if the proof system only merges two proofs. */
   readonly maxAppended: number
-  /** Default: no merge is paid. */
-  readonly mergersOf?: (proof: Proof) => ReadonlyArray<Address>
+  readonly mergersOf: (proof: Proof) => ReadonlyArray<Address>
   readonly sharing?: SharingSettings | undefined
   /** The most blocks to prove beyond a quarantined one. Default: all. */
   readonly beyondStop?: number | undefined
@@ -78,6 +77,8 @@ export interface PlannedStart {
 export interface LedgerPlan {
   /** What to draw from the allowance for losses, before anything starts. */
   readonly loss: bigint
+  /** The loss of a block that waits for that allowance. */
+  readonly refusedLoss: bigint | undefined
   readonly start: ReadonlyArray<PlannedStart>
   readonly stop: ReadonlyArray<{ readonly atom: Range; readonly why: Stopped }>
 }

@@ -7,7 +7,7 @@
  * Example: a node draws 0.1 ETH of 0.12 for a backlog of underpriced blocks. Six hours later, it has 0.05 ETH.
  */
 import { Schema } from "effect"
-import { max } from "effect/BigInt"
+import { max, min } from "effect/BigInt"
 import { ether } from "../Ether.ts"
 
 export const LossAllowance = Schema.Struct({ left: Schema.BigIntFromString, daily: Schema.BigIntFromString })
@@ -26,7 +26,8 @@ const minuteOf = (time: number): bigint => BigInt(Math.floor(time / 60_000))
 
 export const draw = ({ amount, at }: Drawn, daily: bigint, now: number, loss: bigint): Drawn => {
   const refilled = daily * max(minuteOf(now) - minuteOf(at), 0n) / 1_440n
-  return { amount: max(amount - refilled, 0n) + loss, at: now }
+  // After the operator has lowered the allowance, earlier losses must not lock it for weeks.
+  return { amount: max(min(amount, 2n * daily) - refilled, 0n) + loss, at: now }
 }
 
 export const allowanceAt = (drawn: Drawn, daily: bigint, now: number): LossAllowance => ({

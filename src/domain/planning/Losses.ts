@@ -16,6 +16,7 @@ export class Losses {
   readonly #charges = new WeakMap<PricedBlock, Charge>()
   #allowed = 0n
   #drawn = 0n
+  #refused: bigint | undefined
 
   constructor(blockAt: (number: number) => PricedBlock | undefined) {
     this.#blockAt = blockAt
@@ -24,6 +25,11 @@ export class Losses {
   /** What the present decision has drawn. */
   get drawn(): bigint {
     return this.#drawn
+  }
+
+  /** The first loss for which it has found too little left. */
+  get refused(): bigint | undefined {
+    return this.#refused
   }
 
   get left(): bigint {
@@ -38,6 +44,7 @@ export class Losses {
   open(allowed: bigint, lost: ReadonlyMap<number, bigint> | undefined): void {
     this.#allowed = allowed
     this.#drawn = 0n
+    this.#refused = undefined
     for (const [number, lostOrders] of lost ?? []) {
       const before = this.#chargeOf(number)
       if (before.proof === 0n || lostOrders <= before.lostOrders) continue
@@ -47,7 +54,9 @@ export class Losses {
   }
 
   affords(number: number, loss: bigint): boolean {
-    return loss - this.#chargeOf(number).proof <= this.left
+    const needed = loss - this.#chargeOf(number).proof
+    if (needed > this.left) this.#refused ??= needed
+    return needed <= this.left
   }
 
   charge(number: number, loss: bigint): void {

@@ -101,7 +101,6 @@ export class Spending {
     const { to } = atom
     const cover = new Map<number, bigint>()
     if (!unblocksAtLoss || prices.atLoss || !this.#blocksTip(atom)) return cover
-    if (!losses.affords(to, quote - earnings.worthOf(atom))) return cover
     let uncovered = quote - earnings.unpledgedPay(to)
     let profit = -uncovered
     for (let step = stepAfter(to); profit < 0n; step = stepAfter(step.to)) {
@@ -114,7 +113,7 @@ export class Spending {
         uncovered -= part
       }
     }
-    return cover
+    return losses.affords(to, quote - earnings.worthOf(atom)) ? cover : new Map()
   }
 
   /** This node's pay for each block of a step, net of the remaining costs. Provers share an open block's profit, and not its loss. */

@@ -409,6 +409,7 @@ export const livenessTermsOf = (market: Market): LivenessTerms => ({
   confirmations: defaultConfirmations,
   seesPending: market.seesPending,
   confirmsEarnings: true,
-  tip: market.tips?.wanted || undefined,
+  tip: market.tips?.suggested,
+  needsTip: (market.tips?.wanted ?? 0n) > 0n,
   settling: racersOf(market)[0]!.settling
 })

@@ -90,7 +90,9 @@ const L1 = Schema.Struct({
     "Whether nodes have `l1.sendUrl`. The relay drops an update that comes too late, and the node pays to cancel it",
     defaulting(Schema.Boolean, false)
   )
-})
+}).check(
+  Schema.makeFilter(({ needsTip, tip }) => !needsTip || tip !== undefined || { path: ["needsTip"], issue: "Expected `tip` beside it" })
+)
 
 const Demand = Schema.Struct({
   targets: field(

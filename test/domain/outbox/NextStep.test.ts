@@ -220,3 +220,34 @@ describe("ND-3: a new transaction", () => {
     assert.isTrue(Result.isSuccess(firstOffer(policy, { ...account, spendings }, { ...wanted, kind: "claim" }, true)))
   })
 })
+
+describe("ND-3: a low offer", () => {
+  const gas = 1_000_000n
+  const maxLoss = 10n ** 16n
+  const offerAt = (market, worth) => Result.getOrUndefined(firstOffer(policy, { ...account, market }, { kind: "update", gas, worth }, false))
+  const stepAfter = ({ fees }, market, worth, call = Result.succeed(gas)) => {
+    const late = { ...flight, outgoing: outgoing({ worth }), fees, since: 0, waiting: hashOf(1), call }
+    return nextStep(policy, { ...account, market }, late, false)
+  }
+
+  it("can always be cancelled, and replaced at the suggested tip within `maxLoss`", () => {
+    const prices = [1n, 50n, 1_000n, 2_000n, 15_000n].map((thousandths) => thousandths * gwei / 1_000n)
+    const markets = prices.flatMap((baseFee) => prices.slice(1, 4).map((priorityFee) => ({ baseFee, priorityFee })))
+    const offers = markets.map((market) => ({ market, worth: gas * (market.baseFee * 9n / 8n + 1_000_000n) }))
+      .map((each) => ({ ...each, bid: offerAt(each.market, each.worth) }))
+      .filter(({ bid, market }) => bid.fees.maxPriorityFeePerGas < market.priorityFee)
+    assert.lengthOf(offers, 11)
+    for (const { bid, market, worth } of offers) {
+      const { fees, undo } = stepAfter(bid, market, worth)
+      assert.isTrue(!undo && fees.maxPriorityFeePerGas >= market.priorityFee && gas * fees.maxFeePerGas <= worth + maxLoss)
+      assert.isTrue(stepAfter(bid, market, worth, Result.fail("AlreadyProven")).undo)
+    }
+  })
+
+  it("is replaced after a small rise of the base fee, and waits out a spike", () => {
+    const worth = gas * gwei * 9n / 8n
+    const bid = offerAt({ baseFee: gwei, priorityFee: 2n * gwei }, worth)
+    const stepAt = (times) => stepAfter(bid, { baseFee: times * gwei, priorityFee: 2n * gwei }, worth)._tag
+    assert.deepStrictEqual([2n, 8n].map(stepAt), ["Sign", "Wait"])
+  })
+})

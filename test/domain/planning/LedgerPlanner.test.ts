@@ -17,6 +17,7 @@ const planner = (blocks: number, settings: Partial<LedgerPlannerSettings> = {}):
     me,
     strategy: "rendezvous",
     peers: [],
+    mergersOf: () => [],
     rules: defaultHintRules,
     pay: { shares: defaultParameters.shares, bonus: defaultParameters, mergeWork: false },
     maxLeaves: 8,

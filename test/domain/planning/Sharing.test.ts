@@ -33,6 +33,7 @@ const plannerOf = (sharing = {}, { capacity = 8, ...more } = {}) => {
     me,
     strategy: "rendezvous",
     peers: [],
+    mergersOf: () => [],
     rules: defaultHintRules,
     pay: { shares: defaultParameters.shares, bonus: defaultParameters, mergeWork: false },
     maxLeaves: 8,

@@ -24,6 +24,7 @@ const buyer = ({ age = 0, blocks = 60, budget = 10n ** 9n, dear = {}, left = 10n
     me,
     strategy: "rendezvous",
     peers: [],
+    mergersOf: () => [],
     rules: defaultHintRules,
     pay: { shares: defaultParameters.shares, bonus: { ...defaultParameters, bonusCap: 0n }, mergeWork: true },
     maxLeaves: 16,

@@ -21,6 +21,7 @@ const after = (ownTime, peersTime, ledRuns?) => {
     me,
     strategy: "rendezvous",
     peers: [],
+    mergersOf: () => [],
     rules: defaultHintRules,
     pay: { shares: defaultParameters.shares, bonus: defaultParameters, mergeWork: false },
     maxLeaves: 64,

@@ -8,7 +8,7 @@ import type { Outcome } from "../FileReporter.ts"
 import { afterSecondTries, hasFailed, list, sumUp } from "../outcomes.ts"
 import { readCommit } from "./commit.ts"
 import { runFiles } from "./runFiles.ts"
-import { costIn, recordAfter, type Result, select, type TestRecord } from "./selection.ts"
+import { costIn, namesFile, recordAfter, type Result, select, type TestRecord } from "./selection.ts"
 import { readTree, runsAlone, testFilesIn } from "./testFiles.ts"
 
 const usage = `usage: npm run due [-- OPTION | PATH...]
@@ -61,8 +61,8 @@ const tests = testFilesIn(tree)
 const names = tests.map(({ name }) => name)
 for (const path of paths) if (!names.some((name) => name.includes(path))) refuse(`No slow, heavy or long test has ${path} in its path.`)
 for (const part of readCommit(packageRoot, 1).rerun) {
-  if (tree.keys().some((path) => path.endsWith(".test.ts") && path.includes(part))) continue
-  refuse(`The last commit has the trailer "Rerun: ${part}", but no test has that in its path. Correct the trailer.`)
+  if (tree.keys().some((path) => namesFile(part, path))) continue
+  refuse(`The last commit has the trailer "Rerun: ${part}", which names no test file. Write its path, or the end of that.`)
 }
 
 const { changed = [], manual = [], postponed = [], required, shard = [], added = [] } = paths.length > 0

@@ -34,7 +34,7 @@ type Names = ReadonlyArray<string>
 
 export interface Commit {
   readonly hash: string
-  /** Parts of the paths of files that must run. */
+  /** The files that must run: see `namesFile`. */
   readonly rerun: Names
 }
 
@@ -59,6 +59,9 @@ const isLong = (name: string): boolean => name.endsWith(".long.test.ts")
 
 /** A file without a measurement counts as a typical one of its size. */
 export const costIn = ({ files }: TestRecord, name: string): number => files[name]?.cpu ?? (name.includes(".heavy.") ? 80 : 20)
+
+/** A trailer has whole parts from a path's end, and may omit `.test.ts`. Any text would let "test" require all files. */
+export const namesFile = (part: string, path: string): boolean => [path, path.replace(/\.test\.ts$/, "")].some((name) => `/${name}`.endsWith(`/${part}`))
 
 const totalIn = (record: TestRecord, names: Names): number => names.reduce((sum, name) => sum + costIn(record, name), 0)
 
@@ -90,7 +93,7 @@ export const select = (
 ): Selection => {
   const cost = (name: string): number => costIn(record, name)
   const isDue = ({ hash, name }: TestFile) => record.files[name]?.hash !== hash
-  const isNamed = ({ isManual, name }: TestFile) => !isManual && commit.rerun.some((part) => name.includes(part))
+  const isNamed = ({ isManual, name }: TestFile) => !isManual && commit.rerun.some((part) => namesFile(part, name))
   const hasFailed = (test: TestFile) => isEligible(record, test) && record.files[test.name]?.failed
   const where = (holds: (test: TestFile) => unknown): Names => namesOf(tests.filter(holds))
 

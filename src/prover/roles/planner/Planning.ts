@@ -191,7 +191,7 @@ export class Planning {
       prices: this.#prices,
       skew: time.skew
     })
-    if (options.unblocksAtLoss) yield* losses.draw(lossAllowance?.daily ?? 0n, plan.loss)
+    if (options.unblocksAtLoss) yield* losses.draw(lossAllowance?.daily ?? 0n, plan)
     yield* this.#perform(plan, now)
     yield* tell(planner)
     if (plan.start.length + plan.stop.length === 0 && !pace.showsAgain(now)) return hintsShownEvery

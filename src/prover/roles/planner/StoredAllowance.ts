@@ -3,6 +3,7 @@
  * move to another host refills the allowance.
  */
 import { Effect, Option, Schema } from "effect"
+import type { LedgerPlan } from "../../../domain/planning/LedgerPlan.ts"
 import { allowanceAt, draw, Drawn, type LossAllowance, nothingDrawn } from "../../../domain/planning/LossAllowance.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { inJson } from "../../store/Rows.ts"
@@ -15,7 +16,7 @@ const encode = Schema.encodeSync(inJson(Drawn))
 export interface StoredAllowance {
   readonly read: (daily: bigint) => LossAllowance
   /** Also raises or ends the alarm, so call it even without a loss. */
-  readonly draw: (daily: bigint, loss: bigint) => Effect.Effect<void>
+  readonly draw: (daily: bigint, plan: Pick<LedgerPlan, "loss" | "refusedLoss">) => Effect.Effect<void>
 }
 
 export const openAllowance = Effect.fnUntraced(function*(
@@ -29,13 +30,14 @@ export const openAllowance = Effect.fnUntraced(function*(
   const read = (daily: bigint): LossAllowance => allowanceAt(drawn, daily, now())
   return {
     read,
-    draw: Effect.fnUntraced(function*(daily, loss) {
+    draw: Effect.fnUntraced(function*(daily, { loss, refusedLoss: needed }) {
       if (loss > 0n) {
         drawn = draw(drawn, daily, now(), loss)
         yield* store.putNote(name, encode(drawn))
       }
       const { left } = read(daily)
-      yield* alarms.observe(name, 2n * left < daily ? { _tag: "LossAllowanceLow", left, daily } : undefined)
+      const low = { _tag: "LossAllowanceLow", left, daily, ...needed !== undefined && { needed } } as const
+      yield* alarms.observe(name, 2n * left < daily || needed !== undefined ? low : undefined)
     })
   }
 })

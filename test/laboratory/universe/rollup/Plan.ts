@@ -100,6 +100,8 @@ export const RollupPlan = Schema.Struct({
   realDelays: Schema.optionalKey(Schema.Boolean),
   /** Whether the terms have a gas schedule (FM-1), so that the validators need their nodes' traces. */
   schedule: Schema.optionalKey(Schema.Boolean),
+  /** Providers suggest a tip of so many usual prices of gas, and builders take any. New storage has Amsterdam's price. */
+  tip: Schema.optionalKey(Schema.Natural),
   /** Whether merges and the proof for L1 are work. */
   merges: Schema.optionalKey(Schema.Boolean),
   /** The two provers' machines. Default: two workers each, which need four seconds for a batch. */

@@ -193,4 +193,7 @@ export const simplePlanOf = (seed: number): RollupPlan => {
   return { ...changed, ...randomTraffic(seed, changed), ...unpostedCut(seed, plan) }
 }
 
-export const rollupPlanOf = (seed: number): RollupPlan => withFleet(seed, simplePlanOf(seed))
+export const rollupPlanOf = (seed: number): RollupPlan => ({
+  ...withFleet(seed, simplePlanOf(seed)),
+  tip: pick(seededRandom("economy", seed), [0, 2, 40])
+})

@@ -70,6 +70,10 @@ test("batches of a wrong join.json settle, and the ledger restarts without their
   assert.deepStrictEqual(proceduresIn(log), ["use another batches.db", "restart the ledger"])
 })
 
+test("a quorum with other traces outvotes the validator whose batch is proven, and the provers follow it", async () => {
+  assert.match(await play(stored("wrong-traces")), /has another batch 8[^]*update by .*: tip 8/)
+})
+
 test("the chain drops a signed batch during a spike of gas, and that batch never reaches L1", async () => {
   const log = await play(stored("spike-rollback"))
   assert.match(log, /signs batch 2[^]*CHAIN +rolls back[^]*checkpoint 3 by/)

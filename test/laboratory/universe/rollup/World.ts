@@ -108,6 +108,7 @@ export const openWorld = Effect.fnUntraced(function*(plan: RollupPlan, journal: 
       governor: plan.governor ? simulatedAccount(77) : undefined,
       gasPrice: usualGasPrice,
       leastTip: 1n,
+      ...plan.tip && { fork: "Amsterdam", tips: { suggested: BigInt(plan.tip) * usualGasPrice, wanted: 1n } },
       first: [
         { sender: consensusAccount, call: { kind: "endow", amount: 10n ** 18n } },
         ...plan.market ? [{ sender: consensusAccount, call: { kind: "fundSettlement", amount: advanceFor(rulesOf(parameters)) } }] : [],

@@ -87,3 +87,14 @@ for (const [seconds, orders] of [[120, 0], [9_000, 1]]) {
     expect(boughtBy(buyer).filter((block) => block === 3)).toHaveLength(orders)
   }, 2)
 }
+
+story("OC-8: a loss beyond the whole allowance raises the alarm, and a larger allowance ends the wait", function*() {
+  let allowance = pay / 2n
+  const prices = { 1: 2n * pay, merge: gwei, submission: gwei }
+  const buyer = yield* startBuyer([2, 6], { ...consenting({ lossAllowance: () => allowance }), prices })
+  yield* pass(50)
+  expect([boughtBy(buyer)[0], yield* alarmsOf(buyer)]).toEqual([2, ["LossAllowanceLow"]])
+  allowance = 3n * pay
+  yield* pass(10)
+  expect([boughtBy(buyer)[0], yield* alarmsOf(buyer)]).toEqual([1, []])
+})

@@ -6,6 +6,7 @@ import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Option, Ref, Stream } from "effect"
 import { L1PollInterval } from "../../../../src/chains/l1/view/Follower.ts"
 import { L1 } from "../../../../src/chains/l1/L1.ts"
+import { forkGas } from "../../../../src/domain/fees/ForkGas.ts"
 import { connectRoles, startRoles } from "../../../../src/prover/node/ProverNode.ts"
 import { ProvingFailed } from "../../../../src/proofs/ProofSystem.ts"
 import { AuditorOptions, RewardAuditor } from "../../../../src/prover/roles/auditor/RewardAuditor.ts"
@@ -172,7 +173,10 @@ describe("an update that is not worth its gas", () => {
       yield* Ref.set(gasPrice, 7n * gwei)
       yield* pass(240)
       assert.deepStrictEqual(yield* distinctSent, [])
-      assertDoing(yield* activity, { _tag: "Held", hold: { _tag: "GasTooDear", price: 7n * gwei, bound: { _tag: "Earnings", gas: 500_000n } } })
+      assertDoing(yield* activity, {
+        _tag: "Held",
+        hold: { _tag: "GasTooDear", price: 7n * gwei, bound: { _tag: "Earnings", gas: 500_000n + forkGas.Osaka.newPayee } }
+      })
       yield* pass(90)
       assert.deepStrictEqual(yield* reached, [3])
     }).pipe(Effect.provide(world)))
