@@ -131,6 +131,7 @@ export class Rollup extends Machines {
   /** Moves all clocks on. */
   async skip(seconds) {
     this.moveClock(seconds)
+    this.l2.grow()
     await this.l1.client.setNextBlockTimestamp({ timestamp: BigInt(this.now()) }).catch(() => {})
     await this.#mine(seconds > 100 ? 4 : 1)
   }
@@ -147,11 +148,16 @@ export class Rollup extends Machines {
         this.note(`# ${what}`)
         return answer
       }
+      if (steps % 20 === 19) this.note(await this.#describeWait(what))
       await this.skip(steps < 10 ? step : Math.ceil(step / 3))
       await sleep(2_000)
     }
+    throw new Cause.TimeoutError(await this.#describeWait(what))
+  }
+
+  async #describeWait(what) {
     const alarms = (await this.alarms()).map(({ code, message, name }) => `${name}: ${code}: ${message}`)
-    throw new Cause.TimeoutError([`waited until ${what}`, ...alarms].join("\n"))
+    return [`waited until ${what}`, ...alarms].join("\n")
   }
 
   async alarms() {

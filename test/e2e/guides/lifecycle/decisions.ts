@@ -14,6 +14,7 @@ import * as Steps from "./steps.ts"
 export const upgrade = async (rollup) => {
   const heading = "Install a new program"
   rollup.edit("team/rollup.json", ({ market }) => market.fork = "Amsterdam")
+  await rollup.start("post")
   const review = await Steps.nameNewProgram(rollup, rollup.manual.section(heading)("propose upgrade"))
   await Steps.passTimelock(rollup, { decision: Steps.replaceValidator })
   await Steps.install(rollup, heading, review)
