@@ -67,7 +67,10 @@ export const leadTimeFor = (updateBlocks: number, blockTime: number): number => 
   return patienceFor(updateBlocks, blockTime) * 3 / 2
 }
 
-/** The rules with led runs. Flags count only after the lead time, or a leader could make them count by waiting. */
+/**
+ * The rules with led runs. Flags count only after the lead time, or a leader could make them count by waiting.
+ * Against a leader that is its own deputy, the file must state a longer time: see `settling/Takeover.ts`.
+ */
 export const withLead = (rules: MarketRules, leadTime: number): MarketRules => ({
   ...rules,
   leadTime: Math.ceil(leadTime / 1_000),
