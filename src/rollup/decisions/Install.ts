@@ -78,6 +78,8 @@ export const completeSuccession = Effect.fnUntraced(
     }
     yield* installSuccessor(rollup, contract)
     yield* Effect.logInfo(`the successor ${contract} is active`)
+    // The files of an earlier upgrade may have been taken for those of the next one.
+    if (named !== contract) yield* remind(registry)
     if (ends) return yield* Effect.andThen(Effect.logInfo(woundDown), payOut(rollup, contract))
     if (rollup.config !== undefined) {
       yield* recordUpgrade({ ...rollup, config: rollup.config })

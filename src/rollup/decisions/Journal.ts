@@ -23,9 +23,9 @@ export const readJournal = Effect.fnUntraced(function*(path: string): Step<typeo
 export const recordedBeside = (file: string): Effect.Effect<ReadonlyArray<Created>, never, FileSystem.FileSystem> =>
   Effect.catch(readJournal(journalBeside(file)), ({ message }) => Effect.as(Effect.logWarning(message), []))
 
-/** Records a successor that another program has created. */
+/** Records a successor that another program has created. A proposal does not need that record. */
 export const recordCreation = Effect.fnUntraced(function*(file: string, created: Created): Step<void> {
   const entries = yield* readJournal(journalBeside(file))
   if (entries.some(({ contract }) => contract === created.contract)) return
   yield* writeJson(journalBeside(file), [...entries, { ...created, creation: toHex32(0n) }])
-})
+}, Effect.catch(({ message }) => Effect.logWarning(`the successor's block is not recorded: ${message}`)))

@@ -7,6 +7,8 @@
 import { Effect, FileSystem } from "effect"
 import { dirname, join, parse } from "node:path"
 import { keccak256 } from "viem"
+import { reasonOf } from "../../platform/errors/SystemFault.ts"
+import { refuse } from "./Proposal.ts"
 import type { FileStep } from "./RollupFiles.ts"
 
 /** The copy has a name such as `replaced/proposal.hand-over.1f0c22ab.json`. */
@@ -14,7 +16,10 @@ export const keepCopy = Effect.fnUntraced(function*(path: string, label: string)
   const fs = yield* FileSystem.FileSystem
   const bytes = yield* fs.readFile(path)
   const copy = join(dirname(path), "replaced", `${parse(path).name}.${label}.${keccak256(bytes).slice(2, 10)}.json`)
-  yield* fs.makeDirectory(dirname(copy), { recursive: true })
-  yield* fs.writeFile(copy, bytes)
+  const folder = dirname(copy)
+  yield* fs.makeDirectory(folder, { recursive: true }).pipe(
+    Effect.andThen(fs.writeFile(copy, bytes)),
+    Effect.mapError((error) => refuse(`cannot keep the earlier ${path} in the folder ${folder}: ${reasonOf(error)}. Move it away, and try again`))
+  )
   yield* Effect.logInfo(`the earlier ${path} is kept as ${copy}`)
 })

@@ -107,6 +107,7 @@ const judgeKnown = (member: KnownMember, claims: Claims): Doubts => {
         `${name} (${address}) has ${links[link]} as its \`${link}\` instead of ${deployment[link]}`
       )
     }),
+    ...verifiers.flatMap(({ builtIn }) => builtIn === undefined ? [] : judgeCreation(builtIn, deployment)),
     ...verifiers.flatMap((verifier) => judgeVerifier(verifier, address, claims))
   ]
 }
@@ -125,17 +126,27 @@ const judgeNamed = (member: Member, claims: Claims): Doubts => {
   return [...ofLine("remark", remark), ...judgeSkip(member, "will skip"), ...judgeKnown(member, claims)]
 }
 
+/**
+ * A bridge that has pinned a disowned contract still believes it. A forged successor may be a thief's, from which the
+ * team has recovered. But only the deployer can have forged the first contract, which the file still names.
+ */
 const judgeDisowned = (member: Member, claims: Claims): Doubts => {
-  if (judgeServed(member, claims).length === 0) return []
-  return ofLine("remark", `no bridge should pin the disowned ${member.address}, which is not known to be sound`)
+  const doubts = judgeServed(member, claims)
+  const faults = doubts.filter(({ level }) => level === "fault")
+  const advice = `no bridge should pin the disowned ${member.address}`
+  if (doubts.length === 0) return []
+  if (faults.length === 0) return ofLine("remark", `${advice}, which is not known to be sound`)
+  const isFirst = member.address === claims.deployment.stateUpdate
+  return faults.flatMap((fault) => {
+    return isFirst && fault.about === "creation" ? [fault] : ofLine("warning", `${advice}, because ${fault.text}`)
+  })
 }
 
-const resumePointOf = (member: Member): number | undefined => member.name === "foreign" ? undefined : member.resumesAt
-
 const judgeSkip = (member: Member, skips: string): Doubts => {
-  const block = resumePointOf(member)
-  if (block === undefined) return []
-  return ofLine("remark", `the successor ${member.address} ${skips} the proofs up to block ${block} (ST-11)`)
+  if (member.name === "foreign" || member.resumesAt === undefined) return []
+  const { address, resumedRoot, resumesAt } = member
+  const advice = resumedRoot === undefined ? "" : `, so confirm that the L2 has had the state root ${resumedRoot}`
+  return ofLine("remark", `the successor ${address} ${skips} the proofs up to checkpoint ${resumesAt} (ST-11)${advice}`)
 }
 
 /** A contract that takes office twice overwrites its predecessor in the registry, which cuts the line. */

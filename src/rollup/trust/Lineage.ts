@@ -10,11 +10,11 @@ import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountStep
 import { stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import type { ContractBuild, ContractName, ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { isCreatedBy, knownContracts } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { isCreatedBy, knownContracts, knownVerifiers } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { earlierCreation, earlierRevisionOf } from "../../chains/l1/contracts/EarlierRevisions.ts"
 import * as Getters from "../../chains/l1/contracts/Getters.ts"
 import { isWindDown, resumeOf, verifiersById } from "../../chains/l1/contracts/Successors.ts"
-import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
+import { type Address, toAddress, toHex32, zeroAddress } from "../../domain/Hash.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
 import type { Created } from "../decisions/Proposal.ts"
 import { windDownCode } from "../decisions/WindDown.ts"
@@ -32,6 +32,8 @@ export interface Contract {
 export interface Verifier extends VerifierOrigin {
   readonly id: number
   readonly isOn: boolean
+  /** Set if it has the code of one of lignum's verifiers. Its creation can then be judged without a key folder. */
+  readonly builtIn?: Contract | undefined
 }
 
 type Links = Partial<Pick<Deployment, "provers" | "registry" | "vault">>
@@ -44,6 +46,8 @@ export interface KnownMember extends Contract {
   readonly revision?: number | undefined
   /** The block up to which it skips all proofs (ST-11). */
   readonly resumesAt?: number | undefined
+  /** That block's state root, if the creation was found. */
+  readonly resumedRoot?: Hex | undefined
 }
 
 export type Member = KnownMember | { readonly name: "foreign"; readonly address: Address }
@@ -132,6 +136,13 @@ class LineageReader {
     return { ...contract, links: vault === undefined ? {} : { vault: toAddress(vault) }, verifiers: [] }
   }
 
+  /** Other creation code can leave the same code with the true hash of the keys, and with other keys. */
+  async #builtIn(verifier: Address, member: Address): Promise<Contract | undefined> {
+    const code = await this.#options.client.getCode({ address: verifier }) ?? "0x"
+    const name = Object.values(knownVerifiers).find((each) => isCreatedBy(this.#build.contracts[each].bytecode, code))
+    return name && (await this.#contract(name, verifier, member)).contract
+  }
+
   async #stateUpdate(address: Address): Promise<KnownMember> {
     const { built, client, deployment: { registry } } = this.#options
     const { args, contract } = await this.#contract("StateUpdate", address, address)
@@ -140,17 +151,17 @@ class LineageReader {
     const links = Record.map(await Getters.readAt(client, "latest", linked), toAddress)
     // Only the creation shows a verifier that is switched off by now, and where an early revision resumes.
     const [, checkpoint, given] = args === undefined ? [] : decodeAbiParameters(firstArguments, args)
-    const [parent = 0n, number] = checkpoint ?? []
+    const [parent = 0n, number, , stateRoot = 0n] = checkpoint ?? []
     const on = await verifiersById(client, address)
     const verifiers: Array<Verifier> = []
     for (const [id, verifier] of given?.map((each, i) => [i + 1, toAddress(each)] as const) ?? on) {
       const found = await this.#find(verifier, address)
       const data = typeof found === "string" ? undefined : found.data
       const origin = await readVerifierOrigin({ client, registry, build: this.#build, built }, verifier, data)
-      verifiers.push({ ...origin, id, isOn: on.has(id) })
+      verifiers.push({ ...origin, id, isOn: on.has(id), builtIn: await this.#builtIn(verifier, address) })
     }
     const resumesAt = parent === 0n ? await resumeOf(client, address) : Number(number)
-    return { ...contract, links, verifiers, resumesAt }
+    return { ...contract, links, verifiers, resumesAt, resumedRoot: parent === 0n ? undefined : toHex32(stateRoot) }
   }
 }
 

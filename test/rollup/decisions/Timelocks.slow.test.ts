@@ -1,7 +1,7 @@
 // @module-tag realtime
 /** An upgrade survives whatever else the team decides during its timelock. */
 import { assert } from "@effect/vitest"
-import { existsSync, renameSync, rmSync } from "node:fs"
+import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs"
 import { timeOf } from "../../../src/domain/SpanText.ts"
 import { lastLine, lignumHere } from "../../cli/lignum.ts"
 import { entries } from "../deciding.ts"
@@ -35,6 +35,14 @@ deployed("ST-10: a governor's files outlast later proposals", async (its) => ({ 
   its.edit({ validators: [entries[1]], proofSystems: its.program(2) })
   const copy = keptIn(await ok(proposing("upgrade")), "join.next.json")
   assert.deepStrictEqual(json(copy.slice(copy.indexOf("replaced"))), next)
+
+  await execute(its, at("proposal.json"))
+  await its.passDays(7)
+  its.edit({ validators: [entries[1]] })
+  assert.include(await ok(["decide", "--install", contract, ...config]), "is due, but not installed")
+  rmSync(at("replaced"), { recursive: true })
+  writeFileSync(at("replaced"), "")
+  assert.include(await its.refused(proposing("switch-off", "stand-in")), "cannot keep the earlier")
 })
 
 deployed("ST-10: overwritten approvals still install an upgrade after a switch-off, and a wind-down", withSource, async (its) => {

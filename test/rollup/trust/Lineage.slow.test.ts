@@ -3,7 +3,7 @@
 import { expect } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
-import { concat, decodeDeployData, encodeDeployData, getAddress, size, toHex } from "viem"
+import { concat, decodeDeployData, encodeDeployData, getAddress, pad, size, toHex } from "viem"
 import { stateUpdateAbi as abi } from "../../../src/chains/l1/contracts/abi.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { CreationSearch } from "../../../src/rollup/trust/CreationSearch.ts"
@@ -12,7 +12,8 @@ import { entries, word } from "../deciding.ts"
 import { deployed, team, withSource } from "../decisions/deployed.ts"
 import { account } from "../deploying.ts"
 
-const { bytecode } = (await Effect.runPromise(buildContracts())).contracts.StateUpdate
+const build = await Effect.runPromise(buildContracts())
+const { bytecode } = build.contracts.StateUpdate
 
 /** Creation code that leaves this code on L1, and does nothing else. */
 const leaving = (code) => concat(["0x61", toHex(size(code), { size: 2 }), "0x80600a5f395ff3", code])
@@ -95,9 +96,10 @@ governed("a foreign successor gets a warning from its naming until a resumption 
   await expectCheck(0, "the upgrades", `^warning: bridges go on believing ${between}`)
   expect(await propose("upgrade.json", "upgrade")).toContain(`WARNING: bridges go on believing ${between}`)
 
-  const checkpoint = await its.register(1)
+  const totals = { totalProverFees: 0n, totalProverGas: 0n }
+  const checkpoint = await its.certify({ number: 1, blockHash: word(1), stateRoot: word(9), ...totals })
   await install(await successor({ checkpoint }))
-  await expectCheck(0, "the upgrades", `^ok: .*has skipped the proofs up to block 1.*disowned ${between}`)
+  await expectCheck(0, "the upgrades", `^ok: .*has skipped the proofs up to checkpoint 1.*${word(9)}.*disowned ${between}`)
 })
 
 governed("a contract that takes office twice cannot hide the ones before it", async (its) => {
@@ -155,6 +157,16 @@ governed("such a verifier also fails in a predecessor that has switched it off",
   )
 })
 
+governed("lignum's own verifier with another creation fails without a key folder", async (its) => {
+  const { chain, create, expectCheck, join, name, successor } = its
+  const real = await create(concat([build.contracts.UltraHonkVerifier.bytecode, pad(join.vault)]))
+  await name(await successor({ verifiers: [real] }))
+  await expectCheck(0, "their creation", "^ok", [])
+  const forged = await create(leaving(await chain.getCode({ address: real })))
+  await name(await successor({ verifiers: [forged] }))
+  await expectCheck(2, "their creation", `^missing: UltraHonkVerifier .${forged}. was created by other code`, [])
+})
+
 governed("an honest upgrade is checked by its record and by both key folders", async (its) => {
   const { at, chain, deploying, edit, expectCheck, install, json, ok, program, propose } = its
   edit({ proofSystems: program(2) })
@@ -175,6 +187,8 @@ governed("the block of a successor that another program has created is recorded,
   const fromBlock = Number(await its.chain.getBlockNumber({ cacheTime: 0 }))
   await its.propose("upgrade.json", "upgrade", "--successor", contract)
   expect(its.json("successors.json")).toMatchObject([{ contract, fromBlock }])
+  writeFileSync(its.at("successors.json"), "[{")
+  expect(await its.propose("upgrade.json", "upgrade", "--successor", contract)).toContain("is not recorded")
 })
 
 governed("a file cannot show other validators, or another start, than L1 has", async (its) => {

@@ -78,7 +78,10 @@ const coreContracts = [
 ] as const
 
 /** The verifiers that lignum has the code of. */
-const knownVerifiers: Readonly<Record<string, ContractName>> = { groth16: "Groth16BatchVerifier", ultrahonk: "UltraHonkVerifier" }
+export const knownVerifiers: Readonly<Record<string, ContractName>> = {
+  groth16: "Groth16BatchVerifier",
+  ultrahonk: "UltraHonkVerifier"
+}
 
 /** The contracts of a deployment that lignum has the code of. */
 export const knownContracts = (deployment: Deployment): ReadonlyArray<readonly [ContractName, Address]> => [

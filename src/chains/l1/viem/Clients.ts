@@ -40,7 +40,8 @@ export const makeClients = (
     rpcUrls: { default: { http: [] } }
   })
   const clientOf = (transport: Transport): PublicClient => {
-    return createPublicClient({ chain, transport, cacheTime: 0 }) as PublicClient
+    // By default, viem fetches any URL that a contract names in its revert (EIP-3668), and checks call strangers' code.
+    return createPublicClient({ chain, transport, cacheTime: 0, ccipRead: false }) as PublicClient
   }
   const { all, any, byRequest, poll } = transports
   return { client: clientOf(any), crossChecked: clientOf(all), follower: clientOf(poll), reader: clientOf(byRequest) }
