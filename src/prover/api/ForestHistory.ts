@@ -29,9 +29,10 @@ export class ForestHistory {
   #proofs = new Map<ProofId, KeptProof>()
   #shown = noForest
 
-  /** Adds a block, which replaces blocks with the same or a higher number (CP-4). */
+  /** Adds a block, which replaces blocks with the same or a higher number (CP-4). After a gap, it replaces all. */
   grow(header: Header): void {
-    this.#blocks = [...this.#blocks.filter(({ number }) => number < header.number), forestBlock(header)]
+    const earlier = this.#blocks.filter(({ number }) => number < header.number)
+    this.#blocks = [...earlier.at(-1)?.number === header.number - 1 ? earlier : [], forestBlock(header)]
   }
 
   add(proofs: ReadonlyArray<KeptProof>): void {

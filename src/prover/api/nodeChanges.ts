@@ -47,7 +47,14 @@ export const nodeChanges: Stream.Stream<StateChange, never, Roles | NodeService 
     const before = BlockNumber.make(Math.max(tip.number - shown.settled, 0))
     yield* follow(planner.forest({ beyond: before }), (proofs) => forest.add(proofs))
     const first = BlockNumber.make(Math.max(before, (yield* awaitGenesis(ledger)).number))
-    const blocks = followBlocks(ledger, { from: () => forest.shown.blocks[0]?.number ?? first }).pipe(
+    // After a recovery, validators may lack settled batches. Only this view wants those, so it does without them.
+    let floor = 0
+    const onTrouble = (reason: string | null): Effect.Effect<void> =>
+      Effect.sync(() => {
+        if (reason?.includes("this ledger begins at")) floor = tipNow()
+      })
+    const from = (): BlockNumber => BlockNumber.make(Math.max(forest.shown.blocks[0]?.number ?? first, floor))
+    const blocks = followBlocks(ledger, { from, onTrouble }).pipe(
       // After a long stop there may be thousands. They are read as the tip comes closer.
       Stream.tap(({ number }) => Effect.repeat(Effect.void, { while: () => number > tipNow() + shown.open, schedule: Schedule.spaced("1 second") }))
     )

@@ -4,7 +4,7 @@ import { Clock, Context, Effect, Equal, Stream } from "effect"
 import { afterChange } from "../../../src/prover/api/afterChange.ts"
 import { nodeChanges } from "../../../src/prover/api/nodeChanges.ts"
 import type { NodeState, StateChange } from "../../../src/prover/api/NodeState.ts"
-import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
+import { LedgerSource, LedgerUnavailable } from "../../../src/chains/ledger/LedgerSource.ts"
 import { NodeService } from "../../../src/prover/node/NodeService.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
@@ -16,14 +16,14 @@ import { creditsOf, hour, worldOf } from "../../laboratory/simulation/world.ts"
 const alice = simulatedAccount(1)
 
 /** Collects a running node's changes. */
-const watch = Effect.fnUntraced(function*({ account, alarms, ports, roles, supervisor }: Operator) {
+const watch = Effect.fnUntraced(function*({ account, alarms, ports, roles, supervisor }: Operator, ledger = Context.get(ports, LedgerSource)) {
   const running = yield* Effect.orDie(Effect.flatMap(supervisor, Effect.fromOption))
   const service = yield* Effect.provideContext(NodeService.make({ account, chainId: 1n }, running, () => Effect.void), Context.add(ports, Alarms, alarms))
   const seen: Array<{ readonly at: number; readonly change: StateChange }> = []
   yield* nodeChanges.pipe(
     Stream.runForEach((change) => Effect.map(Clock.currentTimeMillis, (at) => seen.push({ at, change }))),
     Effect.provideContext(Context.add(roles, NodeService, service)),
-    Effect.provideService(LedgerSource, Context.get(ports, LedgerSource)),
+    Effect.provideService(LedgerSource, ledger),
     Effect.forkScoped
   )
   return seen
@@ -44,6 +44,19 @@ describe("the state of a node", () => {
       yield* pass(60)
       assert.deepStrictEqual(stateAfter(seen).forest.blocks.map(({ number }) => Number(number)), [1_000])
     }).pipe(Effect.provide(worldOf("first block", { ledger: { first: 1_000 } }))))
+
+  virtual("its forest begins at the tip if the ledger lacks the settled blocks", () =>
+    Effect.gen(function*() {
+      const node = yield* makeOperator({ name: "alice", account: alice, settling: { blocksPerUpdate: 2 } })
+      yield* node.start
+      yield* pass(hour)
+      const whole = Context.get(node.ports, LedgerSource)
+      const reason = "this ledger begins at batch 3"
+      const blocks: typeof whole.blocks = (number) => number < 3 ? Stream.fail(new LedgerUnavailable({ number, reason })) : whole.blocks(number)
+      const seen = yield* watch(node, { ...whole, blocks })
+      yield* pass(60)
+      assert.deepStrictEqual(stateAfter(seen).forest.blocks.map(({ number }) => Number(number)), [4])
+    }).pipe(Effect.provide(worldOf("fold", { provers: [alice] }))))
 
   virtual("it tells what the node did, and no section twice", () =>
     Effect.gen(function*() {
