@@ -1,5 +1,5 @@
 /** Whole nodes in a rollup with led runs. */
-import { assert, describe } from "@effect/vitest"
+import { assert, describe, expect } from "@effect/vitest"
 import { Duration, Effect, Layer, Ref, Result } from "effect"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
@@ -60,6 +60,21 @@ describe("ST-12, OC-6: leaders and their helpers", () => {
       assert.deepStrictEqual([yield* paidBlocks(nodes[1]), yield* begunBy(nodes[2])], [[7, 8, 9, 10, 11, 12], []])
       assert.deepStrictEqual([yield* Effect.forEach(nodes, alarmsOf), yield* Effect.forEach(nodes, bookingsBy)], [[[], [], []], [[], [], []]])
     }).pipe(inWorld({ run: 6, length: 18 })))
+
+  virtual("ND-3: a deputy whose low tip fails still settles before the next prover sends", () =>
+    Effect.gen(function*() {
+      const chain = yield* ModelChain
+      const tip = 2n * 10n ** 9n
+      yield* Ref.set(chain.gasPrice, tip / 100n)
+      yield* Ref.set(chain.tips, { suggested: tip, wanted: tip })
+      yield* bookFirstRuns(0, 1, 2)
+      const settling = { blocksPerUpdate: 2, replaceAfter: "1 minute", profitableOnly: true }
+      const [deputy, other] = yield* Effect.forEach([1, 2], (i) => startSharing(i, settling, { tick: "5 seconds", l1Poll: "5 seconds" }))
+      yield* settledTo(2)
+      expect(yield* updates).toEqual([[1, 2]])
+      expect((yield* deputy.store.allOutgoing).map(({ variants }) => variants.length)).toEqual([2])
+      expect(yield* Ref.get(other.line.sent)).toEqual([])
+    }).pipe(inWorld({ run: 2, length: 2, provers: 3, lead: 12 * minute })))
 
   virtual("a slow leader pays its deputy for every proof", () =>
     Effect.gen(function*() {

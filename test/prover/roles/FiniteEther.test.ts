@@ -1,12 +1,14 @@
 /** Whole nodes with their default limits, on an L1 that charges what Amsterdam does. */
-import { Duration, Effect, Layer, Ref, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Ref, Stream } from "effect"
 import { describe, expect } from "vitest"
 import { layerNetwork, MemoryNetwork } from "../../../src/laboratory/MemoryGossip.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { consensusAccount, sendAs } from "../../../src/laboratory/ModelConsensus.ts"
-import { defaultModelLedger } from "../../../src/laboratory/ModelLedger.ts"
+import { blockIn, defaultModelLedger, headerIn, ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
+import { modelBlockProof } from "../../../src/laboratory/ModelProofs.ts"
 import { makeOperator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { ProofGossip } from "../../../src/prover/gossip/ProofGossip.ts"
+import { TreePlanner } from "../../../src/prover/roles/planner/TreePlanner.ts"
 import { alarmsOf, paidBlocks, tip } from "../../laboratory/simulation/sharingNodes.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { auditOf, deedsOf, worldOf } from "../../laboratory/simulation/world.ts"
@@ -108,4 +110,27 @@ story("OC-2: five provers without a bond all get paid", { baseFee: gwei / 100n, 
   })
   yield* pass(90)
   for (const node of nodes) expect(yield* paidBlocks(node)).toHaveLength(2)
+})
+
+describe("OC-2: after a restart, beside four new payees", () => {
+  const offer = Effect.fnUntraced(function*({ roles }, number, payee) {
+    const rollup = yield* (yield* ModelLedger).rollup
+    const proof = modelBlockProof(blockIn(rollup, number - 1), headerIn(rollup, number), simulatedAccount(payee))
+    yield* Context.get(roles, TreePlanner).offer({ proof })
+  })
+  const withoutReputation = (l1) => ({ ...l1, reputationOf: () => Effect.succeed({ reputation: 0n, updates: 0n }) })
+
+  for (const [name, provider, paid] of [["is used", undefined, [1, 2, 3]], ["needs a reputation", withoutReputation, [1, 2]]]) {
+    story(`a paid stranger's proof ${name}`, { baseFee: gwei / 100n, blocks: 8, every: 1 }, function*() {
+      const node = yield* start({ provider, proofs: { capacity: 8, blockTime: () => Duration.minutes(1) } })
+      yield* pass(10)
+      for (const number of [1, 2]) yield* offer(node, number, 9)
+      yield* pass(20)
+      yield* Effect.all([node.stop, node.start, pass(10)])
+      for (const number of [5, 6, 7, 8]) yield* offer(node, number, 10 + number)
+      yield* offer(node, 3, 9)
+      yield* pass(120)
+      expect([yield* tip, yield* paidBlocks({ account: simulatedAccount(9) })]).toEqual([8, paid])
+    })
+  }
 })

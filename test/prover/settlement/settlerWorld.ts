@@ -122,6 +122,19 @@ export const settlerWorld = Effect.fnUntraced(function*(parameters: ProtocolPara
   })
   return { ...world, parameters }
 })
+
+/** The same on a real client, where a transaction must create that verifier. */
+export const settlerWorldOn = Effect.fnUntraced(function*(client) {
+  for (const account of [rival, prover]) yield* client.fund(account)
+  const contracts = [{ name: "any", data: () => `0x69${takesAnything.slice(2)}600052600a6016f3` }]
+  // Under the name of a built-in system, the deployment would check its code.
+  const verifier = { system: "any", verifyingKeys: `0x${"1".padStart(64, "0")}`, contracts }
+  const world = yield* freshWorld("settler", genesis, 1, undefined, defaultParameters, verifier, client)
+  const deployment = { ...world.deployment, proofSystems: { groth16: world.deployment.proofSystems.any } }
+  yield* send(world, { address: world.deployment.vault, abi: rewardVaultAbi, functionName: "fund", value: ledger.pots })
+  return { ...world, deployment, parameters: defaultParameters }
+})
+
 type SettlerWorld = Effect.Success<ReturnType<typeof settlerWorld>>
 
 /** Pays into the protocol reserve. */

@@ -43,7 +43,7 @@ export const logJson = (event: L1Event) => ({
 export type LogJson = ReturnType<typeof logJson>
 
 const receiptIn = (blocks: ReadonlyArray<ModelBlock>, transactionHash: TransactionHash) => {
-  for (const { events, gasPrice, hash, number, transactions } of blocks.toReversed()) {
+  for (const { events, hash, number, transactions } of blocks.toReversed()) {
     const mined = transactions.find(({ hash }) => hash === transactionHash)
     if (mined === undefined) continue
     return {
@@ -53,7 +53,7 @@ const receiptIn = (blocks: ReadonlyArray<ModelBlock>, transactionHash: Transacti
       logs: events.filter(({ at }) => at.transaction === transactionHash).map(logJson),
       status: mined.error === undefined ? "0x1" : "0x0",
       gasUsed: numberToHex(mined.gasUsed),
-      effectiveGasPrice: numberToHex(gasPrice)
+      effectiveGasPrice: numberToHex(mined.paid / mined.gasUsed)
     }
   }
   return null
