@@ -56,6 +56,7 @@ export class Restarts {
   readonly restartIfFailing = Effect.fnUntraced(function*(this: Restarts, system: ProofSystem["Service"], lease: Lease) {
     if (system.restart === undefined || !this.#isFailing(lease, yield* uptime)) return
     this.#histories.delete(lease.spec.requires.proofSystem)
+    yield* Effect.logWarning(`the prover of ${system.id} starts again before ${lease.spec.subject}, because it keeps failing`)
     yield* Effect.andThen(system.restart("prover"), system.restart("verifier"))
   })
 

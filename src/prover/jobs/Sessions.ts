@@ -96,6 +96,9 @@ export const unregisterFormerHosts = Effect.fnUntraced(function*(
 /** Skips the expiry of hosts in this sweep. */
 class OutOfTouch extends Data.TaggedError("OutOfTouch") {}
 
+const warnOfDeath = ({ name }: SessionName): Effect.Effect<void> =>
+  Effect.logWarning(`the host ${name} has sent no heartbeat, so it counts as dead, and its jobs go to other hosts`)
+
 /**
  * Expires hosts that were silent for too long. Returns the milliseconds until the next one may expire, or `undefined` if there are no
  * hosts.
@@ -120,8 +123,12 @@ export const sweep = (
     // The clock has been set back. A dead host would keep its jobs until the time of its last heartbeat comes again.
     yield* sql`UPDATE job_hosts SET seen_at = ${yield* now} WHERE seen_at - expiry > ${yield* now}`
     const [next] = yield* sql<{ left: number | null }>`SELECT CAST(min(seen_at + expiry) - ${yield* now} AS float8) AS "left" FROM job_hosts`
-    return { result: next?.left ?? undefined, news: told }
-  })).pipe(Effect.catchTag("OutOfTouch", () => Effect.succeed(undefined)), Effect.orDie)
+    return { result: { dead, left: next?.left ?? undefined }, news: told }
+  })).pipe(
+    Effect.flatMap(({ dead, left }) => Effect.as(Effect.forEach(dead, warnOfDeath), left)),
+    Effect.catchTag("OutOfTouch", () => Effect.succeed(undefined)),
+    Effect.orDie
+  )
 
 export interface SeenHost {
   readonly session: string

@@ -1,6 +1,6 @@
 /** Real workers and jobs with faults that hit only some of the work. The proofs are the model's. */
 import { describe, expect } from "@effect/vitest"
-import { Context, Effect, Layer, Scope, Exit, Stream } from "effect"
+import { Context, Effect, Layer, Logger, Scope, Exit, Stream } from "effect"
 import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import { modelBlockProof } from "../../../src/laboratory/ModelProofs.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
@@ -23,6 +23,7 @@ const startHost = Effect.fnUntraced(function*(name, fails = (_work) => false, by
   const scope = yield* Scope.fork(yield* Effect.scope)
   const alarms = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
   const restarts = []
+  const log = []
   const failure = Effect.delay(new ProvingFailed({ subject: "it", reason: "no luck", retry: true, byService }), "20 seconds")
   const system = {
     ...model,
@@ -35,10 +36,11 @@ const startHost = Effect.fnUntraced(function*(name, fails = (_work) => false, by
     Effect.provideService(ProofSystem, system),
     Effect.provideService(Alarms, alarms),
     Effect.provideService(ProvingHost, { name, sizes: ["small", "big"], cores: 2, memory: 4_096 }),
+    Effect.provideService(Logger.CurrentLoggers, new Set([Logger.make(({ message }) => log.push(String(message)))])),
     Scope.provide(scope)
   )
   const messages = Effect.map(Stream.runHead(alarms.changes), ({ value }) => value.map(({ message }) => message).join())
-  return { alarms: messages, restarts, stop: Scope.close(scope, Exit.void) }
+  return { alarms: messages, log, restarts, stop: Scope.close(scope, Exit.void) }
 })
 
 const submit = (spec) => Effect.as(Jobs.use((jobs) => jobs.submit([spec])), spec.id)
@@ -102,6 +104,7 @@ describe("ND-4: a host", () => {
     isBroken = false
     yield* Effect.andThen((yield* Jobs).retryOnce(job), pass(30))
     expect([host.restarts, yield* host.alarms]).toEqual([["prover", "verifier"], ""])
+    expect(host.log.filter((line) => /the prover of \S+ starts again/.test(line))).toHaveLength(1)
   })
 
   for (const byService of [false, true]) {

@@ -1,8 +1,8 @@
 /** Who takes silent hosts for dead, and when not. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Option, Ref } from "effect"
+import { Effect, Layer, Logger, Option, Ref } from "effect"
 import { TestClock } from "effect/testing"
-import { hostViews, register, sweep } from "../../../src/prover/jobs/Sessions.ts"
+import { hostViews, register, sweep, unregister } from "../../../src/prover/jobs/Sessions.ts"
 import * as SqlJobs from "../../../src/prover/jobs/SqlJobs.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
 import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
@@ -27,6 +27,20 @@ describe("ND-3: silence of hosts", () => {
       assert.deepStrictEqual(yield* names, ["a"])
       yield* sweep(database, () => Effect.succeed(true))
       assert.deepStrictEqual(yield* names, [])
+    }).pipe(Effect.provide(world)))
+
+  it.effect("one warning names a dead host, and none names a host that has left", () =>
+    Effect.gen(function*() {
+      const database = yield* Database
+      const host = (name) => ({ can, draining: false, expiry: 1_000, name, session: name })
+      for (const name of ["rig-7", "rig-8"]) yield* register(database, host(name))
+      yield* unregister(database, host("rig-8"))
+      yield* TestClock.adjust("2 seconds")
+      const lines = []
+      const logger = Logger.layer([Logger.make(({ logLevel, message }) => lines.push(`${logLevel} ${message}`))])
+      yield* Effect.provide(Effect.replicateEffect(sweep(database, () => Effect.succeed(true)), 2), logger)
+      assert.lengthOf(lines, 1)
+      assert.match(lines[0], /^Warn the host rig-7 .* dead/)
     }).pipe(Effect.provide(world)))
 
   it.effect("a host's heartbeats go on while its sweep waits", () =>
