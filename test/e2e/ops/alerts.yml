@@ -22,7 +22,7 @@ tests:
           - exp_labels: { severity: warning, code: AccountLow, instance: "a:7710" }
             exp_annotations:
               summary: The account that pays for L1's gas can soon pay for no more updates.
-              description: Send ether to ACCOUNT.
+              description: Send ether to ACCOUNT. The node claims its credit by itself if that pays this account, and is worth its gas.
               runbook_url: http://a:7710/
       - eval_time: 20m
         alertname: LignumAccountLow

@@ -14,8 +14,8 @@ import { assertSound, hour, minute, said, until, type World, worldOf } from "./w
 
 const account = simulatedAccount(1)
 
-/** If a backlog raised the price, an hour's fees would exceed the vault, which has an alarm of its own. */
-const price = { ...defaultModelLedger.price, backlogStep: 0n }
+/** If demand or a backlog raised the price, an hour's fees would exceed the vault, which has an alarm of its own. */
+const price = { ...defaultModelLedger.price, demand: false, backlogStep: 0n }
 
 interface Outage {
   readonly what: string
