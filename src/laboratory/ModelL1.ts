@@ -5,6 +5,7 @@ import { Context, Effect, Layer, Option, Ref, Result, Struct } from "effect"
 import { Wei } from "../domain/Amount.ts"
 import { noSamples } from "../domain/fees/MeasuredGas.ts"
 import type { Fees } from "../domain/outbox/GasPolicy.ts"
+import { estimateBehind } from "../domain/outbox/TransactionSize.ts"
 import { type Address, type TransactionHash, zeroAddress } from "../domain/Hash.ts"
 import { rulesOf } from "../domain/contracts/MarketRules.ts"
 import { hasPetitioned } from "../domain/contracts/Petition.ts"
@@ -145,7 +146,10 @@ const make = Effect.fnUntraced(function*(account: Address) {
     // Only the proof has its real size.
     sizeOf: (call) => (call.kind === "update" ? call.update.proof : call.kind === "redundant" ? call.redundant.proof : "").length / 2,
     checkOwn,
-    dryRunSigned: ({ raw }) => dryRun(transactionOf(raw).call, "latest"),
+    dryRunSigned: ({ nonce, raw }) => {
+      const { call, gas } = transactionOf(raw)
+      return Effect.flatMap(nextNonce, (next) => next > nonce ? Effect.succeed(estimateBehind(gas)) : dryRun(call, "latest"))
+    },
     feesOf: ({ raw }) => {
       const { maxFeePerGas, maxPriorityFeePerGas } = transactionOf(raw)
       return { maxFeePerGas, maxPriorityFeePerGas }

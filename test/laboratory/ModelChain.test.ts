@@ -159,7 +159,8 @@ describe("the model's L1 port", () => {
       assert.strictEqual(yield* port.dryRunSigned(signed), gas, "as if nothing waited")
       yield* pass(2)
       assert.deepStrictEqual((yield* said("StateUpdated")).map(({ submitter }) => submitter), [alice])
-      assert.match((yield* Effect.flip(port.dryRunSigned(signed))).message, /AlreadyProven/)
+      const again = yield* port.sign(call, 1, gas, fees(gwei))
+      assert.match((yield* Effect.flip(port.dryRunSigned(again))).message, /AlreadyProven/)
     }).pipe(Effect.provide(l1)))
 
   virtual("a cancelled transaction can never be included", () =>

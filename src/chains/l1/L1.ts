@@ -223,7 +223,7 @@ export class L1 extends Context.Service<L1, {
   readonly checkOwn: (transaction: SignedTransaction) => Effect.Effect<void, TransactionForeign>
   /**
    * Simulates the call of a signed transaction against the latest block and estimates its gas. The pending state may already contain this
-   * transaction, and would refuse it a second time.
+   * transaction, and would refuse it a second time. So would a block that has used its nonce: then the gas is as it was signed.
    */
   readonly dryRunSigned: (transaction: SignedTransaction) => Effect.Effect<bigint, CallRefused | L1Unavailable>
   /** The fees that a signed transaction offers. */

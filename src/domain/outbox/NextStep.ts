@@ -39,6 +39,7 @@ export interface AccountFacts extends Funds {
 
 /** The receipt of one of a transaction's variants. */
 export interface Inclusion {
+  readonly hash: TransactionHash
   readonly block: number
   readonly succeeded: boolean
   readonly cost: bigint
@@ -224,7 +225,12 @@ export const explainsRefusal = ({ balance, market }: AccountFacts, { fees, neede
 
 const whenRefused = (situation: Situation, { reason, since }: NonNullable<FlightFacts["refused"]>): Step => {
   const { account: { balance, market, now }, flight: { fees, needed, outgoing, waiting }, policy } = situation
-  if (waiting !== undefined || market.baseFee > fees.maxFeePerGas) return replace(situation)
+  if (market.baseFee > fees.maxFeePerGas) return replace(situation)
+  if (waiting !== undefined) {
+    const step = replace(situation, `L1 has refused the last offer: ${reason}`)
+    // No higher limit helps while L1 refuses an offer within the present ones.
+    return step._tag === "Wait" && balance >= needed ? wait(situation, { _tag: "TransactionRefused", reason }) : step
+  }
   if (balance < needed) return wait(situation, { _tag: "AccountEmpty", balance, needed })
   // Higher fees have not helped. Another provider may still have the transaction, so its nonce must be used.
   const givesUp = !outgoing.cancelled && now - since >= refusedRounds * policy.replaceAfter
@@ -254,9 +260,8 @@ const speedUp = (situation: Situation): Step => {
   return saved === undefined ? replace(situation) : withoutReplacement(situation, saved)
 }
 
-const replace = (situation: Situation): Step => {
+const replace = (situation: Situation, because = "L1 did not include it for less"): Step => {
   const { account, flight: { call, fees, outgoing: { cancelled, kind, mustPay, worth } }, overdue, policy } = situation
-  const because = "L1 did not include it for less"
   if (cancelled || Result.isFailure(call)) return cancel(situation, because)
   const gas = call.success
   // If a low offer waited for the patience, rivals would send their updates too.

@@ -26,3 +26,6 @@ export const gasLimit = (estimate: bigint, blockGasLimit?: bigint): bigint => {
   if (limit > inBlock) limit = inBlock
   return limit > estimate ? limit : estimate
 }
+
+/** An estimate for which {@link gasLimit} gives this limit again. */
+export const estimateBehind = (limit: bigint): bigint => (limit * 10n + 11n) / 12n

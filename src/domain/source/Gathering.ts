@@ -33,6 +33,10 @@ export class Gathering {
     this.#quorum = quorumOf(validators.publicKeys.length)
   }
 
+  get epoch(): bigint {
+    return this.#validators.epoch
+  }
+
   /** False for a seat of the validators before a hand-over. */
   isSeatOf(seat: number, key: ValidatorKey): boolean {
     return this.#validators.publicKeys[seat] === key

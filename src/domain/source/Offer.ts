@@ -69,7 +69,12 @@ export const statedTerms = (changes: TermChanges): StatedTerms => {
 
 export const termsIn = ({ laterTerms = [], terms = [] }: StatedTerms): TermChanges => [...terms, ...laterTerms]
 
-export const Signed = Schema.Struct({ checkpoint: Checkpoint, signature: HexBytes })
+export const Signed = Schema.Struct({
+  checkpoint: Checkpoint,
+  signature: HexBytes,
+  /** The validators' epoch that the signature holds in. Absent up to 0.7.0. */
+  epoch: Schema.optionalKey(Schema.BigIntFromString)
+})
 export type Signed = typeof Signed.Type
 
 export interface Pace {

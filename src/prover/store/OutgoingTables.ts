@@ -195,9 +195,10 @@ export const outgoingTables = Effect.gen(function*() {
       commit(withoutNews(Effect.gen(function*() {
         const ids = yield* sql<Id>`SELECT hash AS id FROM outgoing
         WHERE state = 'confirmed' AND hash = (SELECT outgoing FROM variants WHERE hash = ${transaction})`
-        if (ids.length === 0) return
+        if (ids.length === 0) return false
         for (const row of yield* confirmed(ids)) yield* putEarning(row, { transaction, earned, includedAt })
         yield* forget(ids.map(({ id }) => id))
+        return true
       }))),
     Effect.orDie
   )

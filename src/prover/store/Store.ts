@@ -129,11 +129,11 @@ export class Store extends Context.Service<Store, {
   readonly unauditedCredits: Effect.Effect<ReadonlyArray<ExpectedCredit>>
   /**
    * Finishes the audit of a confirmed transaction. Only one row of it is kept afterwards. Call it once L1 can no longer drop the
-   * transaction. It changes nothing if it is called again, or if the transaction is not confirmed.
+   * transaction. It changes nothing, and returns false, if it is called again, or if the transaction is not confirmed.
    *
    * @param transaction the hash on L1, which may be that of any variant
    */
-  readonly putAudited: (transaction: TransactionHash, found: { readonly earned: Wei; readonly includedAt: number }) => Effect.Effect<void>
+  readonly putAudited: (transaction: TransactionHash, found: { readonly earned: Wei; readonly includedAt: number }) => Effect.Effect<boolean>
   /** Earnings of audited transactions, newest first: at most `most`, and only below a nonce if one is given. */
   readonly earnings: (most: number, belowNonce?: number) => Effect.Effect<ReadonlyArray<Earning>>
   /**

@@ -69,6 +69,14 @@ const explainLacking = ({ number }: Checkpoint, { newest = number, unfinal }: Of
   return `${lack}. Its newest batch is ${newest}, and its node of the chain ${node}`
 }
 
+/** An honest validator signs something else if L1 or its chain has changed, and only one side has seen that. */
+const explainOtherDigest = (signed: Signed, { id, number }: Checkpoint, epoch: bigint): string | undefined => {
+  const { checkpoint, epoch: signedIn = epoch } = signed
+  if (signedIn < epoch) return "it has not seen the last hand-over on L1, so its L1 provider is behind"
+  if (signedIn > epoch) return "it sees a later hand-over on L1, so the poster's L1 provider may be behind"
+  return checkpoint.id === id ? undefined : `it has replaced batch ${number} since its offer`
+}
+
 const ask = <A, I>(
   url: string,
   question: string,
@@ -315,8 +323,10 @@ class Gatherer {
     }
     for (const checkpoint of checkpoints) {
       const { number, parent } = checkpoint
-      const { signature } = yield* ask(url!, `signature?parent=${parent}&number=${number}`, Signed)
-      gathering.add(index, checkpoint, signature)
+      const signed = yield* ask(url!, `signature?parent=${parent}&number=${number}`, Signed)
+      const other = explainOtherDigest(signed, checkpoint, gathering.epoch)
+      if (other !== undefined) return yield* Effect.fail(late(other))
+      gathering.add(index, checkpoint, signed.signature)
       // A suspect's signature would spoil the sum of the whole quorum in each round.
       if (member.owesSignature || gathering.isSignedByAll(checkpoint)) yield* expectValid(checkpoint)
       yield* this.#announce

@@ -159,7 +159,7 @@ export class Signer {
       const digest = checkpointDigest({ chainId, registry, epoch }, checkpoint.id)
       signatures.set(checkpoint.id, signDigest(key.secretKey, digest))
     }
-    return { checkpoint, signature: signatures.get(checkpoint.id)! }
+    return { checkpoint, signature: signatures.get(checkpoint.id)!, epoch }
   })
 
   readonly #askNode = Effect.fnUntraced(function*(this: Signer, { blockHash, number }: Checkpoint, batches: Signable): Step<void> {

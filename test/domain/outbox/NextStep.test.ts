@@ -78,7 +78,7 @@ const wordsFor = (step: Step): string => {
   }
 }
 
-const included = { block: 98, succeeded: true, cost: 10n ** 16n, cancels: false }
+const included = { hash: hashOf(1), block: 98, succeeded: true, cost: 10n ** 16n, cancels: false }
 const waits = { waiting: hashOf(1), since: account.now - 1_000 }
 const late = { waiting: hashOf(1), since: account.now - 60_000 }
 const refused = { reason: "…", since: account.now }
@@ -133,6 +133,12 @@ const life: ReadonlyArray<readonly [story: string, flight: Partial<FlightFacts>,
     { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits, refused },
     { pendingNonce: 8 },
     "again at 23"
+  ],
+  [
+    "L1 refuses a replacement, and no higher one is allowed",
+    { outgoing: outgoing({ variants: [variant(1), variant(2)] }), ...waits, refused, fees: { ...flight.fees, maxFeePerGas: 50n * gwei } },
+    { pendingNonce: 8 },
+    "wait: TransactionRefused"
   ],
   ["L1 refuses it, and its fee is below the base fee", { refused }, { market: { baseFee: 22n * gwei, priorityFee: gwei } }, "again at 45"],
   ["L1 refuses it, and the account is empty", { refused }, { balance: 1n }, "wait: AccountEmpty"],

@@ -242,6 +242,9 @@ describe("undoing", () => {
       // Whoever proves nothing new is refused, though the contract would take it without an error.
       yield* rivalSettles(world, checkpoint)
       assert.match((yield* Effect.flip(l1.dryRun(call))).message, /AlreadyProven\(1, 2\)/)
-      assert.match((yield* Effect.flip(l1.dryRunSigned(signed))).message, /AlreadyProven\(1, 2\)/)
+      const next = yield* l1.sign(call, signed.nonce + 1, 600_000n, l1.feesOf(signed))
+      assert.match((yield* Effect.flip(l1.dryRunSigned(next))).message, /AlreadyProven\(1, 2\)/)
+      // A block that has used the nonce may refuse the call because of that very transaction.
+      assert.strictEqual(yield* l1.dryRunSigned(yield* l1.sign(call, signed.nonce, 600_000n, l1.feesOf(signed))), 500_000n)
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })

@@ -46,11 +46,11 @@ const scripted = (chain, offers) =>
     if (pathname.endsWith("signature")) yield* Effect.sleep(offers[index].signsAfter ?? 0)
     const head = (yield* chain.head).state.registry.headId
     const offer = { publicKey, head, checkpoints: [], ...head === genesis.id && offers[index] }
-    const [checkpoint] = sound.checkpoints
-    const sign = () => signDigest(secretKey, checkpointDigest({ chainId: 1n, registry, epoch: 0n }, checkpoint.id))
+    const { checkpoint = sound.checkpoints[0], epoch = 0n } = offers[index].signs ?? {}
+    const sign = () => signDigest(secretKey, checkpointDigest({ chainId: 1n, registry, epoch }, checkpoint.id))
     const json = pathname.endsWith("offer")
       ? Schema.encodeSync(Offer)(offer)
-      : Schema.encodeSync(Signed)({ checkpoint, signature: sign() })
+      : Schema.encodeSync(Signed)({ checkpoint, signature: sign(), epoch })
     return { status: 200, headers: {}, stream: Stream.make(Buffer.from(JSON.stringify(json))) }
   }))
 
@@ -113,6 +113,23 @@ for (const [when, signsAfter] of [["before", 0], ["after", 3_000]]) {
     yield* pass("1 minute")
     assert.strictEqual((yield* chain.head).state.registry.headId, sound.checkpoints[0].id)
     assert.deepStrictEqual((yield* alarms).map(({ message }) => message), ["the validator 4 (v4) is left out: its signature for batch 2 is wrong"])
+  })
+}
+
+for (
+  const [what, signs, words] of [
+    ["has seen a hand-over first", { epoch: 1n }, /sees a later hand-over/],
+    ["has replaced the batch", { checkpoint: offering(2, 3n).checkpoints[0] }, /has replaced batch 2/]
+  ]
+) {
+  test(`calls no signature wrong if its validator ${what}`, function*() {
+    const offers = all({ ...sound, signs })
+    const { alarms, expectRecovery, expectStall } = yield* start(offers)
+    yield* pass(20)
+    assert.isEmpty(yield* alarms)
+    yield* expectStall(words)
+    offers.fill(sound)
+    yield* expectRecovery
   })
 }
 

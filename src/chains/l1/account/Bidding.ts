@@ -93,6 +93,8 @@ export class Bidding {
   /** Why the transaction was late when it was last overdue. */
   #delay: string | undefined
   #turnedAway: string | undefined
+  /** L1's words about the last offer that it has refused, while they can explain the wait. */
+  #refusal: string | undefined
   /** The provider's fee cap in wei, once it has refused an offer, and that offer's gas limit. */
   #capped: { readonly cap: bigint; readonly gas: bigint } | undefined
 
@@ -125,7 +127,9 @@ export class Bidding {
       return `L1's mempool to take the transaction ${slot}: ${this.#turnedAway}`
     }
     const which = hash === undefined ? "an earlier transaction" : `the transaction ${hash}`
-    return `L1 to include ${which} ${slot}${this.#delay === undefined ? "" : `: ${this.#delay}`}`
+    const refusal = this.#refusal && `L1 has refused a replacement: ${this.#refusal}`
+    const causes = [this.#delay, refusal].filter((cause) => cause !== undefined)
+    return `L1 to include ${which} ${slot}${causes.length === 0 ? "" : `: ${causes.join(". ")}`}`
   }
 
   /** Makes the first offer or a higher one. Returns whether L1 has taken the newest offer. */
@@ -169,11 +173,22 @@ export class Bidding {
     return Effect.map(named(this.step, this.#account.nonceAt(block)), (next) => next > this.nonce)
   }
 
+  /** A block with an earlier offer refuses the call as done, and only the provider that estimates may have that block. */
+  #unlessIncluded(bid: Effect.Effect<NextBid, L1StepFailed>): Effect.Effect<NextBid | undefined, L1StepFailed> {
+    if (!this.isOffered) return bid
+    const isFree = this.#account.blockNumber.pipe(
+      Effect.flatMap(this.#account.nonceAt),
+      Effect.match({ onSuccess: (next) => next <= this.nonce, onFailure: () => false })
+    )
+    return Effect.catch(bid, () => Effect.flatMap(isFree, (free) => free ? bid : Effect.undefined))
+  }
+
   /** Fails if the limits allow no first offer. If they allow no higher one, it sends the last one again. */
   readonly #nextBid = Effect.fnUntraced(function*(this: Bidding): Step<Bid | undefined> {
     const last = this.#offers.at(-1)
     const market = yield* named(this.step, this.#account.gasMarket)
-    const bid = yield* this.#bidAt(market, last)
+    const bid = yield* this.#unlessIncluded(this.#bidAt(market, last))
+    if (bid === undefined) return undefined
     const hold = Result.isFailure(bid) ? bid.failure : undefined
     this.#delay = this.#explainDelay(market, last, hold)
     if (Result.isSuccess(bid)) return bid.success
@@ -237,8 +252,13 @@ export class Bidding {
     onSigned?.(bid.fees)
     if (this.#limits.budget !== undefined) yield* countSigned(this.#limits.budget, this.#slot, worstCostOf(bid))
     const sent = yield* Effect.result(this.#account.send(signed))
-    if (Result.isSuccess(sent)) return { signed, fees: bid.fees, isTaken: true }
+    if (Result.isSuccess(sent)) {
+      // A fee cap also bounds all later offers.
+      if (this.#capped === undefined) this.#refusal = undefined
+      return { signed, fees: bid.fees, isTaken: true }
+    }
     const { _tag, reason } = sent.failure
+    if (_tag === "TransactionRefused" && this.isOffered) this.#refusal = reason
     const cap = feeCapIn(reason, worstCostOf(bid))
     if (cap !== undefined && cap !== this.#capped?.cap) {
       this.#capped = { cap, gas: bid.gas }

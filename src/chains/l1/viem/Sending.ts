@@ -14,7 +14,7 @@ import {
 } from "viem"
 import { type Address, HexBytes, toAddress, TransactionHash } from "../../../domain/Hash.ts"
 import type { Fees, GasMarket } from "../../../domain/outbox/GasPolicy.ts"
-import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
+import { emptyGas, estimateBehind } from "../../../domain/outbox/TransactionSize.ts"
 import { signed } from "../account/Signer.ts"
 import { encodeCall, type EncodedCall, isNodeCall, revertOf, updateRange } from "../Calls.ts"
 import { stateUpdateAbi } from "../contracts/abi.ts"
@@ -87,11 +87,14 @@ class Encoder {
   }
 }
 
+/** A block by its tag or its number, as viem takes it. */
+type At = { readonly blockTag: BlockTag } | { readonly blockNumber: bigint }
+
 /** The contract accepts an update that proves too little and does nothing (ST-1), so sending it would waste gas. */
-const refuseIfProven = async (client: PublicClient, { data, to }: EncodedCall, blockTag: BlockTag): Promise<void> => {
+const refuseIfProven = async (client: PublicClient, { data, to }: EncodedCall, at: At): Promise<void> => {
   const range = updateRange(data)
   if (range === undefined) return
-  const contract = { abi: stateUpdateAbi, address: to, blockTag } as const
+  const contract = { abi: stateUpdateAbi, address: to, ...at } as const
   const [tipHash, proven] = await client.readContract({ ...contract, functionName: "tip" })
   if (range.from === tipHash) return
   const [known, start] = await client.readContract({ ...contract, functionName: "boundary", args: [range.from] })
@@ -106,12 +109,12 @@ const saysOutOfGas = /out ?of ?gas|gas required exceeds|gas limit (is )?too high
 const estimate = (
   { client, signer }: Sender,
   call: EncodedCall,
-  blockTag: BlockTag
+  at: At
 ): Effect.Effect<bigint, CallRefused | L1Unavailable> =>
   Effect.tryPromise({
     try: async () => {
-      await refuseIfProven(client, call, blockTag)
-      return Gas.make(await client.estimateGas({ account: signer.address, ...call, blockTag }))
+      await refuseIfProven(client, call, at)
+      return Gas.make(await client.estimateGas({ account: signer.address, ...call, ...at }))
     },
     catch: (error) => {
       if (error instanceof CallRefused) return error
@@ -135,8 +138,23 @@ const sign = (
     (raw) => ({ nonce, raw: HexBytes.make(raw), hash: TransactionHash.make(keccak256(raw)) })
   )
 
-const nonceAt = (client: PublicClient, address: Address, blockTag: BlockTag): Effect.Effect<number, L1Unavailable> =>
-  ask("eth_getTransactionCount", async () => Count.make(await client.getTransactionCount({ address, blockTag })))
+const nonceAt = (client: PublicClient, address: Address, at: At): Effect.Effect<number, L1Unavailable> =>
+  ask("eth_getTransactionCount", async () => Count.make(await client.getTransactionCount({ address, ...at })))
+
+/**
+ * A block that has the transaction refuses its call as done, and other providers may still show the nonce as free. So
+ * a refusal counts only together with the nonce of the same block.
+ */
+const dryRunSigned = (sender: Sender, transaction: SignedTransaction): ReturnType<typeof estimate> => {
+  const { client, signer } = sender
+  const call = callOf(transaction)
+  const inOneBlock = Effect.gen(function*() {
+    const at = { blockNumber: yield* ask("eth_blockNumber", () => client.getBlockNumber()) }
+    const isUsed = (yield* nonceAt(client, toAddress(signer.address), at)) > transaction.nonce
+    return isUsed ? estimateBehind(parsed(transaction).gas ?? emptyGas) : yield* estimate(sender, call, at)
+  })
+  return Effect.catchTag(estimate(sender, call, { blockTag: "latest" }), "CallRefused", () => inOneBlock)
+}
 
 const checkOwn = (
   { chainId, feeSignal, office, signer, vault }: Sender,
@@ -194,7 +212,7 @@ export const makeSending = (sender: Sender) => {
   const address = toAddress(sender.signer.address)
   const dryRuns = new DryRuns()
   const mempool: Mempool = {
-    pendingNonce: nonceAt(client, address, "pending"),
+    pendingNonce: nonceAt(client, address, { blockTag: "pending" }),
     knows: (hash) => knows(client, hash),
     send: (transaction) => send(client, transaction),
     isCancellation: (transaction) => callOf(transaction).data === "0x"
@@ -202,10 +220,10 @@ export const makeSending = (sender: Sender) => {
   const route = sender.relay === undefined ? mempool : new Relay(sender.relay, mempool)
   return {
     sender: address,
-    dryRun: (call) => Effect.flatMap(encoder.prepare, () => dryRuns.run(call, (block) => estimate(sender, encoder.encode(call), block))),
-    dryRunSigned: (transaction) => estimate(sender, callOf(transaction), "latest"),
+    dryRun: (call) => Effect.flatMap(encoder.prepare, () => dryRuns.run(call, (blockTag) => estimate(sender, encoder.encode(call), { blockTag }))),
+    dryRunSigned: (transaction) => dryRunSigned(sender, transaction),
     gasMarket: gasMarket(client),
-    nextNonce: nonceAt(crossChecked, address, "latest"),
+    nextNonce: nonceAt(crossChecked, address, { blockTag: "latest" }),
     pendingNonce: mempool.pendingNonce,
     balance: ask("eth_getBalance", async () => Amount.make(await crossChecked.getBalance({ address }))),
     useOf: (nonce) => useOf(client, address, nonce),

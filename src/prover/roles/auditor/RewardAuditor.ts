@@ -11,7 +11,6 @@ import { ether, exactEther } from "../../../domain/Ether.ts"
 import { Address } from "../../../domain/Hash.ts"
 import { Profit } from "../../../domain/outbox/Profit.ts"
 import { Claiming, claimWorth, usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
-import { replaceable } from "../../../chains/l1/view/Follower.ts"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
@@ -21,6 +20,7 @@ import { type ExpectedCredit, Store } from "../../store/Store.ts"
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { auditDeed, paidBlocks } from "./DeedAudit.ts"
+import { makeIsFinal } from "./Finality.ts"
 import { watchFund } from "./FundWatch.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
@@ -116,6 +116,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       const rollup = yield* RollupView
       const fibers = yield* RoleFibers
       const report = yield* SubscriptionRef.make<AuditReport | undefined>(undefined)
+      const isFinal = yield* makeIsFinal(l1)
       /** What the last audit found in this node's transactions. */
       let lastFound: ReadonlyArray<Difference> = []
 
@@ -139,10 +140,10 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
           const differences = audits.reduce((fewest, each) => each.length <= fewest.length ? each : fewest)
           checkedBlocks += paidBlocks(deed, credits).size
           all.push(...differences)
-          if (differences.length === 0 && deed.at.block <= block.number - replaceable) {
+          if (differences.length === 0 && (yield* isFinal(deed.at.block, block.number))) {
             const earned = deed.credits.reduce((sum, { account, amount }) => account === l1.account ? sum + amount : sum, 0n)
-            yield* store.putAudited(deed.at.transaction, { earned: Wei.make(earned), includedAt: 1_000 * Number(deed.at.timestamp) })
-            yield* logEvent("RewardFinal", "reward is final", { earned: exactEther(earned), transaction: deed.at.transaction })
+            const isNew = yield* store.putAudited(deed.at.transaction, { earned: Wei.make(earned), includedAt: 1_000 * Number(deed.at.timestamp) })
+            if (isNew) yield* logEvent("RewardFinal", "reward is final", { earned: exactEther(earned), transaction: deed.at.transaction })
           }
         }
         lastFound = all

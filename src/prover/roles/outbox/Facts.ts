@@ -47,7 +47,7 @@ export const findInclusion = Effect.fnUntraced(
   function*({ l1 }: Sender, { variants }: Outgoing): Effect.fn.Return<Inclusion | undefined, L1Unavailable> {
     for (const { cancels, hash } of variants.toReversed()) {
       const receipt = yield* l1.receipt(hash)
-      if (Option.isSome(receipt)) return { ...receipt.value, cancels }
+      if (Option.isSome(receipt)) return { ...receipt.value, cancels, hash }
     }
     return undefined
   }

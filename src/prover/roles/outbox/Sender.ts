@@ -22,6 +22,8 @@ export interface Ended {
   readonly outgoing: Outgoing
   readonly succeeded: boolean
   readonly paid: bigint
+  /** The variant that L1 has included, or else the newest. */
+  readonly transaction: TransactionHash
 }
 
 /** What the outbox's loop publishes. */

@@ -87,18 +87,19 @@ const sign = Effect.fnUntraced(function*(sender: Sender, { flight }: Round, step
 
 const conclude = Effect.fnUntraced(function*(
   sender: Sender,
-  { flight: { outgoing } }: Round,
+  { flight: { included, outgoing } }: Round,
   { cost, outcome, paid }: StepOf<"Conclude">
 ) {
   const { memory, store } = sender
-  const { id, kind, newest: { hash: transaction }, subject } = outgoing
+  const { id, kind, subject } = outgoing
+  const transaction = included?.hash ?? outgoing.newest.hash
   yield* store.settleOutgoing(id, outcome === "done" ? "confirmed" : "abandoned", { outcome, cost, paid })
   memory.account = undefined
   memory.balanceCheckedAt = undefined
   memory.refused = undefined
   yield* countTransaction(kind, outcome, paid)
   const succeeded = outcome === "done"
-  yield* publish(sender, { pending: undefined, lastEnded: { outgoing, succeeded, paid } })
+  yield* publish(sender, { pending: undefined, lastEnded: { outgoing, succeeded, paid, transaction } })
   if (succeeded) yield* logEvent("TransactionConfirmed", "transaction is confirmed", { subject, transaction })
   if (outcome === "undone") yield* Effect.logInfo(`${subject} was cancelled at a cost of ${shortAmount(paid)}`)
   if (outcome === "reverted") yield* Effect.logWarning(`${subject} was reverted on L1`)

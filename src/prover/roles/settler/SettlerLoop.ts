@@ -129,9 +129,10 @@ export class SettlerLoop {
   })
 
   /** Counts the race of an update that has ended, and logs its cost if a rival has continued its tip instead. */
-  readonly #conclude = Effect.fnUntraced(function*(this: SettlerLoop, { outgoing, paid, succeeded }: Ended) {
+  readonly #conclude = Effect.fnUntraced(function*(this: SettlerLoop, ended: Ended) {
+    const { outgoing, paid, succeeded } = ended
     if (this.#state._tag === "Offered") this.#state = waiting
-    yield* this.#trace.ended(outgoing, succeeded)
+    yield* this.#trace.ended(ended)
     if (outgoing.kind !== "update") return
     const now = this.#updateEndedAt = yield* uptime
     if (succeeded) yield* this.#show({ lastSettled: outgoing.block })

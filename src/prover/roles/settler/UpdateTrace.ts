@@ -2,11 +2,12 @@
  * Traces this node's updates from the outbox to the claim of their rewards. A restart forgets the blocks of a pending update.
  */
 import { Clock, Effect } from "effect"
-import type { BlockHash } from "../../../domain/Hash.ts"
+import type { BlockHash, TransactionHash } from "../../../domain/Hash.ts"
 import type { OutboxActivity } from "../../../domain/outbox/Activity.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
 import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"
+import type { Ended } from "../outbox/Outbox.ts"
 
 /** The stages of a transaction, in order. */
 const stages = ["sent", "included", "confirmed"] as const
@@ -19,10 +20,10 @@ export const makeUpdateTrace = () => {
   let update: { readonly blocks: ReadonlyArray<BlockHash>; readonly passed: number; readonly since: number } = { blocks: [], passed: 0, since: 0 }
   let unpaid: ReadonlyArray<BlockHash> = []
 
-  const pass = Effect.fnUntraced(function*(upTo: (typeof stages)[number], { newest }: Outgoing) {
+  const pass = Effect.fnUntraced(function*(upTo: (typeof stages)[number], transaction: TransactionHash) {
     const next = stages.slice(update.passed, stages.indexOf(upTo) + 1)
     for (const stage of next) {
-      yield* reached(stage, update.blocks, update.since, { transaction: newest.hash })
+      yield* reached(stage, update.blocks, update.since, { transaction })
       update = { ...update, passed: update.passed + 1, since: yield* Clock.currentTimeMillis }
     }
   })
@@ -35,15 +36,15 @@ export const makeUpdateTrace = () => {
         update = { blocks, passed: 0, since }
       }),
     waits: (outgoing: Outgoing, { _tag }: OutboxActivity) =>
-      outgoing.kind === "update" ? pass(_tag === "Confirming" ? "included" : "sent", outgoing) : Effect.void,
-    ended: Effect.fnUntraced(function*(outgoing: Outgoing, succeeded: boolean) {
+      outgoing.kind === "update" ? pass(_tag === "Confirming" ? "included" : "sent", outgoing.newest.hash) : Effect.void,
+    ended: Effect.fnUntraced(function*({ outgoing, succeeded, transaction }: Ended) {
       if (!succeeded) return
       if (outgoing.kind === "update") {
-        yield* pass("confirmed", outgoing)
+        yield* pass("confirmed", transaction)
         unpaid = [...unpaid, ...update.blocks].slice(-mostUnpaid)
       }
       if (outgoing.kind === "claim") {
-        yield* reached("claimed", unpaid, undefined, { transaction: outgoing.newest.hash })
+        yield* reached("claimed", unpaid, undefined, { transaction })
         unpaid = []
       }
     })

@@ -1,6 +1,7 @@
 import { assert } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, Logger, Ref } from "effect"
 import { formatEther, toFunctionSelector } from "viem"
+import { L1StepFailed } from "../../../../src/chains/l1/account/AccountSteps.ts"
 import { L1Account } from "../../../../src/chains/l1/account/L1Account.ts"
 import { TxManager } from "../../../../src/chains/l1/account/TxManager.ts"
 import { TransactionRefused } from "../../../../src/chains/l1/L1.ts"
@@ -199,7 +200,28 @@ const feeCapRefusals = [
   ["without a figure", () => "Transaction fee cap exceeded", 3]
 ]
 
+test("a block that only one provider has fails no step by refusing a replacement's call as done", function*() {
+  const { account, paid, pay } = yield* open()
+  const { estimateGas, nonceAt } = account
+  let isSplit = true
+  account.nonceAt = (block) => isSplit && block === "latest" ? Effect.succeed(0) : nonceAt(block)
+  const done = new L1StepFailed({ step: "estimating gas", reason: "AlreadyPaid" })
+  account.estimateGas = (call) => Effect.flatMap(nonceAt("latest"), (next) => next > 0 ? done : estimateGas(call))
+  const paying = yield* Effect.forkChild(pay({ isHidden: () => isSplit }))
+  yield* pass(90)
+  isSplit = false
+  assert.deepStrictEqual([(yield* Fiber.join(paying)).paid, yield* paid], [7n, 7n])
+})
+
 for (const [wording, refusal, offers] of feeCapRefusals) {
+  test(`a wait quotes the refusal of a replacement for a fee cap ${wording}`, function*() {
+    const { fees, line, manager, pay } = yield* openCapped(130n, refusal)
+    yield* Ref.set(line.loses, true)
+    yield* Effect.forkChild(pay())
+    yield* pass("15 minutes")
+    assert.include(yield* manager.waitsFor, `L1 has refused a replacement: ${refusal(fees[0] * 130n / 100n)}`)
+  })
+
   test(`an offer is lowered to a provider's fee cap ${wording}`, function*() {
     const { fees, paid, pay } = yield* openCapped(85n, refusal)
     yield* pay()

@@ -8,13 +8,14 @@ import type { Difference, VaultBalances } from "../../../../src/domain/contracts
 import { Credited, type L1Event } from "../../../../src/chains/l1/Events.ts"
 import { L1PollInterval } from "../../../../src/chains/l1/view/Follower.ts"
 import { L1, L1Unavailable } from "../../../../src/chains/l1/L1.ts"
+import { withLog } from "../../../../src/cli/log.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { connectRoles, startRoles } from "../../../../src/prover/node/ProverNode.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { RewardAuditor } from "../../../../src/prover/roles/auditor/RewardAuditor.ts"
 import * as MemoryTransport from "../../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
-import { account, modelPorts } from "../model.ts"
+import { account, Knobs, modelPorts } from "../model.ts"
 
 const world = connectRoles.pipe(
   Layer.provideMerge(Layer.mergeAll(modelPorts, MemoryTransport.layer, Alarms.layer, Layer.succeed(L1PollInterval, "250 millis")))
@@ -128,6 +129,32 @@ describe("RW-5, RW-7: the auditor", () => {
       yield* pass(120)
       assert.isAbove(Number((yield* report).own.credited), 0)
       assert.isFalse(codes.has("MoneyDiffers"))
+    }).pipe(Effect.provide(world)))
+
+  virtual("calls a reward final once, after L1 has finalized it and the outbox has concluded it", () =>
+    Effect.gen(function*() {
+      const [l1, { mine }] = [yield* L1, yield* Knobs]
+      let [finalized, hasReceipts] = [0, false]
+      const receipt = (hash) => hasReceipts ? l1.receipt(hash) : Effect.succeedNone
+      const final = []
+      yield* startRoles().pipe(
+        Effect.provideService(L1, { ...l1, receipt, finalized: Effect.sync(() => finalized) }),
+        withLog("Info", ({ code, facts }) => void (code === "RewardFinal" && final.push(facts.transaction)))
+      )
+      const linesAfter = Effect.fnUntraced(function*(blocks) {
+        for (let block = 0; block < blocks; block++) yield* Effect.andThen(mine, pass(2))
+        return final.length
+      })
+      yield* pass(30)
+      finalized = (yield* l1.latest).number
+      assert.strictEqual(yield* linesAfter(70), 0, "the outbox still waits for the receipt")
+      finalized = 0
+      yield* linesAfter(70)
+      hasReceipts = true
+      assert.strictEqual(yield* linesAfter(70), 0, "L1 does not finalize")
+      finalized = (yield* l1.latest).number
+      assert.isAbove(yield* linesAfter(70), 0)
+      assert.deepStrictEqual(final, [...new Set(final)])
     }).pipe(Effect.provide(world)))
 
   virtual("says that it compared nothing while L1 does not answer, and no alarm ends by that", () =>

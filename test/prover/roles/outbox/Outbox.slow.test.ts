@@ -15,7 +15,8 @@ import { Transition } from "../../../../src/domain/contracts/Transition.ts"
 import type { State } from "../../../../src/domain/contracts/Settlement.ts"
 import type { L1Event } from "../../../../src/chains/l1/Events.ts"
 import { L1PollInterval } from "../../../../src/chains/l1/view/Follower.ts"
-import { type Call, L1, SignatureMissing } from "../../../../src/chains/l1/L1.ts"
+import { type Call, L1, SignatureMissing, TransactionRefused } from "../../../../src/chains/l1/L1.ts"
+import { withLog } from "../../../../src/cli/log.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { type Intent, Outbox, OutboxOptions } from "../../../../src/prover/roles/outbox/Outbox.ts"
 import { RollupView } from "../../../../src/chains/l1/RollupView.ts"
@@ -510,6 +511,39 @@ describe("ND-3: the hot account", () => {
       yield* outbox.flag("1")
       yield* bringForward(outbox, isFree)
       assert.deepStrictEqual(yield* kindsIncluded, ["flag"])
+    })))
+
+  virtual("a transaction that only the first provider shows in a block is not cancelled, and returns after a reorg", () =>
+    inModel(Effect.gen(function*() {
+      const l1 = yield* L1
+      let isSplit = true
+      const nextNonce = Effect.suspend(() => isSplit ? Effect.succeed(0) : l1.nextNonce)
+      const outbox = yield* Effect.provideService(anotherOutbox(), L1, { ...l1, nextNonce })
+      yield* outbox.offer(intentOf(yield* calls.update))
+      yield* bringForward(outbox, Effect.map(included, (all) => all.length > 0))
+      yield* outbox.step
+      yield* (yield* Knobs).reorg(1)
+      isSplit = false
+      yield* bringForward(outbox, isFree)
+      assert.deepStrictEqual(yield* kindsIncluded, ["update"])
+    })))
+
+  virtual("an alarm quotes the refusal of a replacement, and the log names the offer that L1 has included", () =>
+    inModel(Effect.gen(function*() {
+      const [l1, { gasPrice }] = [yield* L1, yield* Knobs]
+      const reason = "tx fee (2 ether) exceeds the configured cap (1 ether)"
+      let first
+      const send = (signed) => (first ??= signed.hash) === signed.hash ? l1.send(signed) : new TransactionRefused({ reason })
+      const outbox = yield* Effect.provideService(anotherOutbox(), L1, { ...l1, send })
+      yield* outbox.offer(intentOf(yield* calls.claim))
+      yield* Ref.set(gasPrice, 3n * gwei)
+      yield* bringForward(outbox, Effect.map(outbox.alarms, (codes) => codes.includes("TransactionRefused")), 900)
+      assert.deepStrictEqual((yield* outbox.last).held, { _tag: "TransactionRefused", reason })
+
+      yield* Ref.set(gasPrice, gwei)
+      const lines = []
+      yield* withLog("Info", (line) => void lines.push(line))(bringForward(outbox, isFree))
+      assert.strictEqual(lines.find(({ code }) => code === "TransactionConfirmed").facts.transaction, first)
     })))
 
   virtual("an outbox without anything to do asks L1 once for a new block, if five minutes have passed", () =>
