@@ -128,8 +128,23 @@ export class Rollup extends Machines {
     this.l2.grow()
   }
 
+  /**
+   * Waits a while for the provers to have the same batches, and no work. To a deputy, a jump before that looks like a
+   * leader who has not begun. Both would prove the batch, and the deputy would soon shun the leader for replacing proofs.
+   */
+  async #untilProversRest() {
+    for (let looks = 0; looks < 25; looks++) {
+      const states = await each(this.provers, (name) => this.ask(name, "/api/v1/state").catch(() => ({})))
+      const heads = new Set(states.flatMap(({ chain }) => chain?.head?.hash ?? []))
+      if (heads.size < 2 && !states.some(({ work }) => work?.running.length > 0)) return
+      await sleep(400)
+    }
+    this.note("the provers have not come to rest")
+  }
+
   /** Moves all clocks on. */
   async skip(seconds) {
+    await this.#untilProversRest()
     this.moveClock(seconds)
     this.l2.grow()
     await this.l1.client.setNextBlockTimestamp({ timestamp: BigInt(this.now()) }).catch(() => {})
