@@ -120,9 +120,11 @@ export const watchingConditions = {
     severity: "blocking",
     meaning: "All verifiers are switched off. L1 settles nothing and reverts nothing.",
     /** `successor` is the named one, and `revivals` are its verifiers with the keys that are switched off. */
-    facts: { successor: Schema.optionalKey(Address), revivals: Revivals },
-    message: (_, { one }) => `all verifiers are switched off, so no ${one} can be settled`,
-    cure: ({ revivals, successor }) => {
+    facts: { successor: Schema.optionalKey(Address), revivals: Revivals, isWoundDown: Schema.optionalKey(Schema.Boolean) },
+    message: ({ isWoundDown }, { one }) =>
+      `${isWoundDown ? "a decision has wound the rollup down" : "all verifiers are switched off"}, so no ${one} can be settled`,
+    cure: ({ isWoundDown, revivals, successor }) => {
+      if (isWoundDown) return "Pay nothing in for further blocks, and stop this program: see docs/rollup/decisions.md#wind-the-rollup-down."
       if (successor === undefined) return needsSuccessor
       return revivals === undefined
         ? `Settlement goes on once the named successor ${successor} is installed.`

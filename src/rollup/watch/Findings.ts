@@ -24,7 +24,7 @@ const areTurnsNear = ({ idleSince, turnsAt }: Deadlines, time: number): boolean 
 function* progressConditions({ l1: { time }, settling, successor }: Summary, rollup: RollupConfig): Generator<Condition> {
   if (settling.phase === "off") {
     const named = successor && !successor.isDisabled && { successor: successor.contract, ...Struct.pick(successor, ["revivals"]) }
-    yield { _tag: "VerifiersOff", ...named }
+    yield { _tag: "VerifiersOff", ...named, ...Struct.pick(settling, ["isWoundDown"]) }
   }
   if (settling.deadlines !== null) {
     const { deadlineAt, idleSince, isAnnounced, revertAt, turnsAt } = settling.deadlines
@@ -94,13 +94,18 @@ export const conditionsOf = (
   ...priceConditions(summary, rollup, hasSequencer)
 ]
 
+/** After a wind-down, other alarms would ask for checkpoints, or for ether that no prover can earn. */
+const afterWindDown: ReadonlyArray<ConditionCode> = ["VerifiersOff", "FeesUnpaid", "SuccessorPending"]
+
+export const stillApplies = ({ settling }: Summary, { _tag }: Condition): boolean => !settling.isWoundDown || afterWindDown.includes(_tag)
+
 const successorHeadline = (successor: Summary["successor"]): string => {
   if (successor?.revivals !== undefined) return "the named successor would undo a switch-off"
   return successor?.isDisabled ? "the named successor has no verifier" : "a successor is named"
 }
 
-const headlinesOf = ({ l1: { time }, progress, settling: { deadlines }, successor }: Summary): Readonly<Record<string, string>> => ({
-  VerifiersOff: "settling is switched off",
+const headlinesOf = ({ l1: { time }, progress, settling: { deadlines, isWoundDown }, successor }: Summary): Readonly<Record<string, string>> => ({
+  VerifiersOff: isWoundDown ? "the rollup is wound down" : "settling is switched off",
   SettlementOverdue: `a final block has waited for ${spanText(progress.wait ?? 0)}`,
   FinalityStalled: "the chain's blocks do not become final",
   BacklogGrowing: "settlement falls behind",

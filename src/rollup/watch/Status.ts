@@ -31,6 +31,8 @@ export interface Growth {
 export interface Settling {
   /** `idle`: no block waits. `off`: all verifiers are switched off. */
   readonly phase: "idle" | "race" | "turn" | "off"
+  /** Set once a decision has ended the rollup. */
+  readonly isWoundDown?: true
   readonly holder: Address | null
   readonly settledBlock: number
   /** Only with a source, whose batches are the blocks here: the chain's last settled block, as a validator tells it. */

@@ -84,6 +84,7 @@ const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>
   const inTurn = turn.isOn && l1.time < turn.endsAt
   return {
     phase: !hasVerifier ? "off" : deadlines === null ? "idle" : inTurn || l1.time >= deadlines.turnsAt ? "turn" : "race",
+    ...standing.isWoundDown === true && { isWoundDown: true },
     holder: inTurn ? turn.holder : null,
     settledBlock: tip,
     ...settledHeight !== undefined && { settledHeight },

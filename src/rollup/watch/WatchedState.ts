@@ -10,7 +10,7 @@ import { feeSignalAbi } from "../../chains/l1/contracts/abi.ts"
 import { lineGetter, type LinePage, readAt, readOne } from "../../chains/l1/contracts/Getters.ts"
 import { gettersOf, proverGetters, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import type { Governance } from "../../chains/l1/contracts/Governance.ts"
-import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
+import { isWindDown, resumeOf } from "../../chains/l1/contracts/Successors.ts"
 import type { Contracts } from "../../chains/l1/viem/Clients.ts"
 import { type Address, type BlockHash, type CheckpointId, zeroAddress } from "../../domain/Hash.ts"
 
@@ -46,6 +46,7 @@ export interface WatchedState extends Governance {
   readonly turnLength: number
   readonly proofDeadline: number
   readonly hasVerifier: boolean
+  readonly isWoundDown?: boolean
   /** The first registered provers. */
   readonly provers: ReadonlyArray<Address>
   /** The first booked runs. Undefined if the state update takes no bookings (ST-12). */
@@ -106,6 +107,7 @@ export const readWatchedState = async (
     tipHash: tip.hash,
     turn: { ...turn, endsAt: millis(turn.endsAt) },
     hasVerifier,
+    isWoundDown: !hasVerifier && await isWindDown(client, lasting.stateUpdate),
     provers,
     line: isBooked ? await readOne(client, block, lineGetter(bookings, 0, mostProvers)) : undefined
   }

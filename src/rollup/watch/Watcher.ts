@@ -22,7 +22,7 @@ import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
 import { activeAlarm, type ShownAlarm } from "../../platform/monitor/Health.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import type { KnownTerms } from "../terms/KnownTerms.ts"
-import { conditionsOf, verdictOf } from "./Findings.ts"
+import { conditionsOf, stillApplies, verdictOf } from "./Findings.ts"
 import { type AskReport, Informants } from "./Informants.ts"
 import { findLaggards } from "./Laggards.ts"
 import { findOverdue } from "./Overdue.ts"
@@ -126,6 +126,7 @@ export class Watcher {
     // The poster and the validators have alarms of their own for a fork.
     const seen = this.#options.program === "watch" ? withForkedQuorum(found, summary, validators) : found
     const conditions = [...overdue, ...findStalledFinality(summary, validators), ...withStallCauses(seen, summary, validators)]
+      .filter((condition) => stillApplies(summary, condition))
     return { reading, summary, conditions, stuck: findStuckNodes(summary, validators) }
   })
 

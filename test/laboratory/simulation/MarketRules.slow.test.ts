@@ -230,6 +230,20 @@ describe("a rollup with all market rules", () => {
       assert.deepStrictEqual(node.codes, new Set(["SettlementFundLow"]))
     }).pipe(Effect.provide(world("fund", { settlementFund: ether / 80n }))))
 
+  virtual("RW-11: a node asks for no deposit once L1 has no verifier, as after a wind-down", () =>
+    Effect.gen(function*() {
+      const node = yield* start(accounts[0])
+      const codes = Effect.map(Stream.runHead(node.alarms.changes), ({ value }) => value.map(({ cause }) => cause._tag))
+      yield* Effect.andThen(settles(1), pass(30))
+      assert.deepStrictEqual(yield* codes, ["SettlementFundLow"])
+      yield* (yield* ModelChain).amend((state, now) => {
+        const named = { stateUpdate: simulatedAccount(9), systems: new Map(), dueAt: now }
+        return Result.getOrThrow(installSuccessor({ ...state, office: { ...state.office, named } }, now))
+      })
+      yield* pass(5 * minute)
+      assert.deepStrictEqual(yield* codes, ["ProofsNotTaken"])
+    }).pipe(Effect.provide(world("ended", { settlementFund: ether / 80n }))))
+
   virtual("RW-11: limited top-ups, and the refund of a successor that the node was not told of, pass the audit", () =>
     Effect.gen(function*() {
       const node = yield* start(accounts[0], { planning: { sharing: sharingOf(defaultParameters, false) } })

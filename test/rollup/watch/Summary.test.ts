@@ -3,7 +3,7 @@ import { expect, it } from "vitest"
 import { L1Unavailable } from "../../../src/chains/l1/L1.ts"
 import { fitted, watchLines } from "../../../src/cli/watchLines.ts"
 import { advanceWindow, emptyWindow } from "../../../src/rollup/watch/EventWindow.ts"
-import { conditionsOf } from "../../../src/rollup/watch/Findings.ts"
+import { conditionsOf, stillApplies } from "../../../src/rollup/watch/Findings.ts"
 import { parseStatus, statusJson } from "../../../src/rollup/watch/Status.ts"
 import { alice, config, eth, events, hour, start, statusOf, summaryOf } from "./readings.ts"
 
@@ -36,6 +36,13 @@ it.for([
 ])("%o raises %o", ([changes, codes, text]) => {
   const { alarms, verdict } = statusOf(changes)
   expect([alarms.map(({ code }) => code), verdict.text]).toEqual([codes, text])
+})
+
+it("after a wind-down, no alarm asks for ether or checkpoints", () => {
+  const ended = { hasVerifier: false, isWoundDown: true, idleSince: 0, fund: 0n, balance: 1n }
+  const summary = summaryOf({ ...ended, after: hour, head: { number: 8, registeredAt: start } })
+  const found = conditionsOf(summary, config).filter((condition) => stillApplies(summary, condition))
+  expect(found).toEqual([{ _tag: "VerifiersOff", isWoundDown: true }])
 })
 
 it.for([[11n, 1], [12n, 0]])("an account's alarm ends at four days: %s ETH", ([balance, alarms]) => {

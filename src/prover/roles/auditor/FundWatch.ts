@@ -1,7 +1,7 @@
 /**
  * Warns while the settlement fund cannot pay for a full update (RW-11).
  */
-import { Effect, Stream } from "effect"
+import { Effect, Option, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import { askParameters } from "../../../chains/l1/RulesInOffice.ts"
@@ -17,11 +17,17 @@ export const watchFund = Effect.fnUntraced(function*(
   const l1 = yield* L1
   const { changes } = yield* RollupView
 
+  const areProofsRefused = Stream.runHead(alarms.changes).pipe(
+    Effect.map(Option.exists((active) => active.some(({ cause }) => cause._tag === "ProofsNotTaken")))
+  )
+
   const look = Effect.fnUntraced(function*(seen: Rollup) {
     const holds = seen.books.settlementFund ?? 0n
     const rules = rulesOf(yield* askParameters(l1, seen, configured))
     // Providers count requests, and a fund that suffices at any base fee needs none.
     if (holds >= fullUpdateCost(rules, rules.refundMaxBaseFee)) return yield* alarms.observe("the fund", undefined)
+    // A wind-down empties the fund, and no deposit would bring an update.
+    if (yield* areProofsRefused) return yield* alarms.observe("the fund", undefined)
     const needed = fullUpdateCost(rules, (yield* l1.gasMarket).baseFee)
     yield* alarms.observe("the fund", holds < needed ? { _tag: "SettlementFundLow", holds, needed } : undefined)
   })

@@ -107,6 +107,8 @@ export const windDown = async (rollup) => {
   await rollup.run("team", command("lignum decide"))
   assert.equal(await rollup.l1.client.getBalance(payee), due)
   assert.deepEqual((await rollup.alarms()).filter(({ code }) => code === "MoneyDiffers"), [])
+  await rollup.alarm(["post"], "VerifiersOff", /wound the rollup down/)
+  await rollup.until("no alarm asks for ether", (alarms) => !alarms.some(({ code }) => /RunningOut|FundLow/.test(code)))
 
   await each([...rollup.validators, ...rollup.provers, "post"], (name) => rollup.stop(name))
   await each(rollup.provers, (name) => rollup.run(name, `${leave("leave")} && ${leave("claim")}`))
