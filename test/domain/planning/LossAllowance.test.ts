@@ -40,3 +40,16 @@ it("OC-3: a block that begins again draws nothing more", () => {
   planner.ended({ from: 0, to: 1 })
   expect(decide(0n)).toEqual([[1], 0n])
 })
+
+it("OC-3: a block that is read again draws nothing more, but its replacement does", () => {
+  const { decide, planner } = losing(50n)
+  decide(50n)
+  const readAgain = (block) => {
+    planner.startOver(ref(0), [])
+    planner.grow({ ref: block, proverFees: 0n, proverGasUsed: 50n }, 0)
+    return decide(50n)
+  }
+  expect([ref(1), { ...ref(1), hash: ref(2).hash }].map(readAgain)).toEqual([[[1], 0n], [[1], 50n]])
+  planner.settle(ref(1))
+  expect(planner.charges).toEqual([])
+})

@@ -94,13 +94,15 @@ export class Planning {
   static readonly make: Effect.Effect<Planning, never, Needs> = Effect.gen(function*() {
     const [options, proofs, pool] = [yield* PlannerOptions, yield* ProofSystem, yield* ProverPool]
     const [{ account }, time, purchases] = [yield* L1, yield* SteadyTime.make, yield* Purchases]
-    const planner = new LedgerPlanner({ ...settingsOf(options, account, proofs), buys: purchases !== undefined }, time.now())
+    const losses = yield* openAllowance(time.now)
+    const settings = { ...settingsOf(options, account, proofs), buys: purchases !== undefined }
+    const planner = new LedgerPlanner(settings, time.now(), losses.charges)
     const prices = purchases && (yield* purchases.prices)
     return new Planning({
       planner,
       purchases,
       time,
-      losses: yield* openAllowance(time.now),
+      losses,
       pace: yield* makePlanPace,
       asked: yield* AskedProofs.make(pool),
       pauses: yield* FiberMap.make<AtomKey, void, never>(),
@@ -191,7 +193,7 @@ export class Planning {
       prices: this.#prices,
       skew: time.skew
     })
-    if (options.unblocksAtLoss) yield* losses.draw(lossAllowance?.daily ?? 0n, plan)
+    if (options.unblocksAtLoss) yield* losses.draw(lossAllowance?.daily ?? 0n, plan, planner)
     yield* this.#perform(plan, now)
     yield* tell(planner)
     if (plan.start.length + plan.stop.length === 0 && !pace.showsAgain(now)) return hintsShownEvery

@@ -1,22 +1,31 @@
 /**
  * Keeps the allowance for losses in the store. A loss is stored before its proof begins, so neither a restart nor a
- * move to another host refills the allowance.
+ * move to another host refills the allowance, or draws a block's loss again.
  */
 import { Effect, Option, Schema } from "effect"
 import type { LedgerPlan } from "../../../domain/planning/LedgerPlan.ts"
+import type { LedgerPlanner } from "../../../domain/planning/LedgerPlanner.ts"
 import { allowanceAt, draw, Drawn, type LossAllowance, nothingDrawn } from "../../../domain/planning/LossAllowance.ts"
+import { Charge } from "../../../domain/planning/Losses.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { inJson } from "../../store/Rows.ts"
 import { Store } from "../../store/Store.ts"
 
 const name = "loss allowance"
-const decode = Option.flatMap(Schema.decodeUnknownOption(inJson(Drawn)))
-const encode = Schema.encodeSync(inJson(Drawn))
+const Note = inJson(Schema.Struct({ ...Drawn.fields, charges: Schema.optionalKey(Schema.Array(Charge)) }))
+const decode = Option.flatMap(Schema.decodeUnknownOption(Note))
+const encode = Schema.encodeSync(Note)
 
 export interface StoredAllowance {
+  /** Those that the store had when it was opened. */
+  readonly charges: ReadonlyArray<Charge>
   readonly read: (daily: bigint) => LossAllowance
   /** Also raises or ends the alarm, so call it even without a loss. */
-  readonly draw: (daily: bigint, plan: Pick<LedgerPlan, "loss" | "refusedLoss">) => Effect.Effect<void>
+  readonly draw: (
+    daily: bigint,
+    plan: Pick<LedgerPlan, "loss" | "refusedLoss">,
+    planner: Pick<LedgerPlanner, "charges">
+  ) => Effect.Effect<void>
 }
 
 export const openAllowance = Effect.fnUntraced(function*(
@@ -24,16 +33,17 @@ export const openAllowance = Effect.fnUntraced(function*(
 ): Effect.fn.Return<StoredAllowance, never, Alarms | Store> {
   const alarms = yield* Alarms
   const store = yield* Store
-  const stored = Option.getOrElse(decode(yield* store.note(name)), () => nothingDrawn)
+  const { amount, at, charges = [] }: typeof Note.Type = Option.getOrElse(decode(yield* store.note(name)), () => nothingDrawn)
   // The clock of the last process may have been ahead.
-  let drawn = { ...stored, at: Math.min(stored.at, now()) }
+  let drawn = { amount, at: Math.min(at, now()) }
   const read = (daily: bigint): LossAllowance => allowanceAt(drawn, daily, now())
   return {
+    charges,
     read,
-    draw: Effect.fnUntraced(function*(daily, { loss, refusedLoss: needed }) {
+    draw: Effect.fnUntraced(function*(daily, { loss, refusedLoss: needed }, planner) {
       if (loss > 0n) {
         drawn = draw(drawn, daily, now(), loss)
-        yield* store.putNote(name, encode(drawn))
+        yield* store.putNote(name, encode({ ...drawn, charges: planner.charges }))
       }
       const { left } = read(daily)
       const low = { _tag: "LossAllowanceLow", left, daily, ...needed !== undefined && { needed } } as const

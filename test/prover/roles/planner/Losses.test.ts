@@ -4,6 +4,7 @@ import { expect } from "vitest"
 import { layerNetwork } from "../../../../src/laboratory/MemoryGossip.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { defaultModelLedger } from "../../../../src/laboratory/ModelLedger.ts"
+import { ProvingFailed } from "../../../../src/proofs/ProofSystem.ts"
 import { TreePlanner } from "../../../../src/prover/roles/planner/TreePlanner.ts"
 import { gwei, startBuyer, startRival } from "../../../laboratory/simulation/buyer.ts"
 import { accounts, alarmsOf, begunBy } from "../../../laboratory/simulation/sharingNodes.ts"
@@ -75,6 +76,19 @@ story("OC-8: orders at a loss that give no proof draw on the allowance, too", fu
   yield* pass(100)
   expect(boughtBy(buyer)).toEqual([1, 1, 2, 3, 4, 5, 6])
   expect((yield* leftTo(buyer)) / pay).toBe(9n - 1n - 4n)
+})
+
+story("OC-3: a block whose proof has failed draws nothing more after a restart", function*() {
+  const planning = { reservationPrice: Effect.succeed(2n * pay / gas), lossAllowance: () => 9n * pay }
+  const proveBlock = () => new ProvingFailed({ subject: "block", reason: "a broken prover", retry: false })
+  const node = yield* startRival(0, [2, 6], { ...consenting(planning), programs: (model) => ({ ...model, proveBlock }) })
+  yield* pass(10)
+  yield* raiseTo(3_000_000n)
+  yield* pass(10)
+  const before = yield* leftTo(node)
+  yield* Effect.andThen(node.stop, node.start)
+  yield* pass(10)
+  expect([before, yield* leftTo(node)]).toEqual([3n * pay, 3n * pay])
 })
 
 for (const [seconds, orders] of [[120, 0], [9_000, 1]]) {
