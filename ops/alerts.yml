@@ -736,7 +736,7 @@ groups:
           severity: warning
         annotations:
           summary: "The provers' price flags have raised the price. Either proving costs more, or a cartel has used a delay. The message says what the vote costs a day."
-          description: "The team must check what proving costs now. If that has not risen, lower the ceiling to the floor at once, because provers can renew the vote: run `lignum terms change --ceiling FLOOR`, and give terms.json to the validators. If it has, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`. Runbook: docs/rollup/terms.md#provers-vote-for-a-higher-price"
+          description: "The team must check what proving costs now. If that has not risen, lower the ceiling to the floor at once, because provers can renew the vote: run `lignum terms change --ceiling FLOOR`, and give terms.json to the validators. If it has, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`. The vote also multiplies the new floor, so keep the ceiling at that floor until this alarm has ended. Runbook: docs/rollup/terms.md#provers-vote-for-a-higher-price"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPriceAtCeiling
         expr: "lignum_condition{code=\"PriceAtCeiling\"} == 1"
@@ -744,7 +744,7 @@ groups:
           severity: warning
         annotations:
           summary: "The provers' price flags ask for more than `price.ceiling`. Either proving costs more, or a cartel has used a delay. The message says what the vote costs a day."
-          description: "The team must check what proving costs now. If that has not risen, lower the ceiling to the floor at once, because provers can renew the vote: run `lignum terms change --ceiling FLOOR`, and give terms.json to the validators. If it has, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`. Runbook: docs/rollup/terms.md#provers-vote-for-a-higher-price"
+          description: "The team must check what proving costs now. If that has not risen, lower the ceiling to the floor at once, because provers can renew the vote: run `lignum terms change --ceiling FLOOR`, and give terms.json to the validators. If it has, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`. The vote also multiplies the new floor, so keep the ceiling at that floor until this alarm has ended. Runbook: docs/rollup/terms.md#provers-vote-for-a-higher-price"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarlyRevert
         expr: "lignum_condition{code=\"EarlyRevert\"} == 1"

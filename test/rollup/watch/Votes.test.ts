@@ -22,6 +22,10 @@ it.each([
   expect(alarm.cure).toContain("`lignum terms change --ceiling '1 gwei'`")
 })
 
+it("the cure for a real rise keeps the vote from multiplying the new floor", () => {
+  expect(alarmsAt(4_000_000n, 4n * floor)[0].cure).toMatch(/If it has, raise the floor.*keep the ceiling at that floor until/)
+})
+
 it("the alarm needs no history", () => {
   expect(alarmsAt(1_600_000n, undefined, events.slice(-1))[0].message).toContain("its daily cost is unknown")
 })
