@@ -29,9 +29,9 @@ const isExplained = (world: World, blocks, lost: Header, settled: Header, descen
   const isDropped = (header) => source.heightOf(header) < 0
   const wasReverted = eventsIn(blocks, "CheckpointsReverted").some(({ tip }) => tip < lost.number)
   const hasOtherTerms = had("OtherFile") || world.changes.some(({ fromBatch }) => fromBatch <= lost.number)
-  // Provers begin with one validator's batch, which a quorum with other traces can outvote.
+  // Provers begin with one validator's batch, which a quorum whose nodes report other gas can outvote.
   const hasOtherGas = lost.proverGasUsed !== settled.proverGasUsed &&
-    faultsAt(plan, "Source").some(({ at, how }) => how === "wrongTraces" && at <= journal.now)
+    faultsAt(plan, "Source").some(({ at, how }) => ["wrongGas", "wrongTraces"].includes(how) && at <= journal.now)
   if (wasReverted || hasOtherTerms || hasOtherGas || isDropped(lost) || isDropped(settled)) return true
   // A dropped block may have been the one that did not fit in, and L1 may have lost the checkpoint of a cut.
   if (source.heightOf(lost) < source.heightOf(settled)) return had("Rollback") || had("Reorg")
