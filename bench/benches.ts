@@ -63,5 +63,6 @@ export const benches: Readonly<Record<string, Entry>> = {
     summary: "a host that runs a job is killed or stopped: the time until the same job runs on another, and until another has its roles",
     load: () => import("./failover.ts")
   },
+  hosts: { summary: "the latency of eight hosts with one worker each, against one host with eight, with merges", load: () => import("./hosts.ts") },
   scaling: { summary: "blocks per second of 1 to 16 hosts of one operator, each a process, with proofs of two seconds", load: () => import("./scaling.ts") }
 }

@@ -8,7 +8,7 @@ import { alarmLines, bold, dim, green, marked, section, yellow } from "../platfo
 import { chainLine, childMark, provingLine } from "../prover/api/TerminalParts.ts"
 import { heightText, kindText, unitFor } from "../domain/BatchWords.ts"
 import { ether, shortAmount } from "../domain/Ether.ts"
-import { asFarAsKnown, hostText, lacksDatabase, lacksL1, lacksLedger, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
+import { asFarAsKnown, hostText, lacksDatabase, lacksL1, lacksLedger, lacksText, profitCaveats, verdictOf } from "../prover/api/Verdict.ts"
 import { type Profit, totalGas } from "../domain/outbox/Profit.ts"
 import { leadingLines } from "./leadingLines.ts"
 import { moment } from "./output.ts"
@@ -107,6 +107,7 @@ const hostLines = ({ node: { hosts = [], version } }: NodeState): ReadonlyArray<
   const lines = hosts.map((host) => {
     const text = `${host.name.padEnd(width)}  ${hostText(host)}`
     if (host.goneSince !== null) return yellow(`✗ ${text}, gone since ${moment(host.goneSince)} UTC`)
+    if (host.lacks !== undefined) return yellow(`! ${text}; ${lacksText(host.lacks)}`)
     return `${green("●")} ${text}${host.version === version ? "" : dim(`  lignum ${host.version ?? "0.5.0 or earlier"}`)}`
   })
   return section("hosts", lines)

@@ -21,17 +21,22 @@ export class Alarm extends Schema.Class<Alarm>("lignum/Alarm")({
   since: Schema.Finite,
   /** In a cluster, the hosts that see it. */
   hosts: Schema.optionalKey(Schema.Array(Schema.String)),
+  /** Set if those hosts lack a dependency, and others do all the work that needs it. */
+  isCovered: Schema.optionalKey(Schema.Boolean),
   ...Speaker.fields
 }) {
   get severity(): Severity {
-    return severityOf(this.cause)
+    return this.isCovered === true ? "warning" : severityOf(this.cause)
   }
 
   get message(): string {
-    return `${explainCondition(this.cause, this)}${this.hosts === undefined ? "" : ` (reported by ${hostsText(this.hosts)})`}`
+    const text = explainCondition(this.cause, this)
+    if (this.hosts === undefined) return text
+    return `${text} (reported by ${hostsText(this.hosts)}${this.isCovered === true ? "; other hosts do the work" : ""})`
   }
 
   get cure(): string {
-    return withRunbook(this.cause._tag, cureOf(this.cause, this))
+    const cure = withRunbook(this.cause._tag, cureOf(this.cause, this))
+    return this.isCovered === true ? `Look for the fault on the ${hostsText(this.hosts ?? [])} first. ${cure}` : cure
   }
 }

@@ -4,6 +4,7 @@
  */
 import { type Duration, Record, Schema } from "effect"
 import { chainConditions } from "./conditions/Chain.ts"
+import { canBeOutage } from "./conditions/Dependencies.ts"
 import { Flags, type Kind, type Severity } from "./conditions/Kind.ts"
 import { postingConditions } from "./conditions/Posting.ts"
 import { sendingConditions } from "./conditions/Sending.ts"
@@ -45,10 +46,11 @@ export const severityOf = (condition: Condition): Severity => {
   return blocks(condition) ? "blocking" : "warning"
 }
 
-/** The severities that a condition can have. */
+/** The severities that an alarm can have. An outage of one host is a warning while others do its work. */
 export const severitiesOf = (code: ConditionCode): ReadonlyArray<Severity> => {
   const { blocks, severity }: Kind = conditions[code]
-  return blocks === undefined ? [severity] : ["warning", "blocking"]
+  const varies = blocks !== undefined || (severity === "blocking" && canBeOutage(code))
+  return varies ? ["warning", "blocking"] : [severity]
 }
 
 /** How long a condition must last before it is an alarm, and how long a report of it holds. */

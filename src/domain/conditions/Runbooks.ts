@@ -12,7 +12,7 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/prover/troubleshooting.md#a-transaction-is-stuck": ["ForeignTransaction"],
   "docs/prover/troubleshooting.md#it-proves-but-earns-nothing": ["ProofsReplaced"],
   "docs/prover/troubleshooting.md#l1s-balances-differ": ["MoneyDiffers"],
-  "docs/prover/troubleshooting.md#the-disk-is-full": ["DiskLow"],
+  "docs/prover/troubleshooting.md#the-disk-is-full": ["DiskLow", "DiskUnusable"],
   "docs/rollup/decisions.md#false-fees": ["DebtNotAccepted"],
   "docs/rollup/decisions.md#install-a-new-program": ["RefundTooLow", "SuccessorPending", "VerifiersOff"],
   "docs/rollup/decisions.md#revert-useless-checkpoints": ["EarlyRevert"],

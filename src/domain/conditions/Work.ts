@@ -215,6 +215,14 @@ export const workConditions = {
       `but the ledger sent ${found.size > expected.size ? "at least " : ""}${found.size} bytes with ${found.sha256}`,
     cure: () => "Tell the rollup's team, and check any proxy in front of the ledger. The node goes on by itself once the file is right."
   }),
+  DiskUnusable: kind({
+    severity: "blocking",
+    after: "30 seconds",
+    meaning: "A host cannot store the witness file of a block, usually because its disk is full. That block's job waits.",
+    facts: { reason: Schema.String },
+    message: ({ reason }) => `a witness file cannot be stored: ${reason}`,
+    cure: () => "Free some space, or repair the disk. The node goes on by itself."
+  }),
   DatabaseUnavailable: kind({
     severity: "blocking",
     after: "30 seconds",

@@ -188,9 +188,14 @@ export const givenOrOwnAlarms: Layer.Layer<Alarms> = Layer.unwrap(
   Effect.map(Effect.serviceOption(Alarms), Option.match({ onSome: Layer.succeed(Alarms), onNone: () => Alarms.layer }))
 )
 
+/** The alarms that are on now. */
+export const activeAlarms: Effect.Effect<ReadonlyArray<Alarm>, never, Alarms> = Alarms.use(({ changes }) =>
+  Effect.map(Stream.runHead(changes), Option.getOrElse(() => []))
+)
+
 /** Whether an alarm already says why the program cannot go on, as in an outage of L1. One cause needs one alarm. */
 export const isBlocked = Effect.fnUntraced(function*(...except: ReadonlyArray<Condition["_tag"]>) {
-  const active = Option.getOrElse(yield* Stream.runHead((yield* Alarms).changes), () => [])
+  const active = yield* activeAlarms
   return active.some(({ cause, severity }) => severity === "blocking" && !except.includes(cause._tag))
 })
 

@@ -2,7 +2,7 @@
  * The only way to retry. It backs off by the Clock, keeps the last error, and reports a failure
  * that lasts: as an alarm where the program has `Alarms`, and otherwise in the log.
  */
-import { Duration, Effect, Function, Option, Result, Schedule, Stream } from "effect"
+import { Context, Duration, Effect, Function, Option, Result, Schedule, Stream } from "effect"
 import { type Condition, timesOf } from "../../domain/Condition.ts"
 import { describeError } from "../errors/InnermostReason.ts"
 import { uptime } from "../time/Uptime.ts"
@@ -39,6 +39,11 @@ export const pauseAfter = (pause: Pause, failures: number): number =>
     ? Math.min(millis(pause.first) * 2 ** Math.min(failures - 1, 40), millis(pause.longest))
     : millis(pause)
 
+/** Hears of each failed attempt, once the failure has lasted as long as its alarm needs. A caller may then stop waiting. */
+export const OnLastingFailure = Context.Reference<(condition: Condition) => Effect.Effect<void>>("lignum/OnLastingFailure", {
+  defaultValue: () => () => Effect.void
+})
+
 const logAgainAfter = millis("10 minutes")
 
 /** Reports the attempts at one step. Only a loop that changes its request after a failure needs this class itself. */
@@ -63,8 +68,9 @@ export class Attempts<E> {
       const step = { _tag: "StepFailing", step: what, failure: describeError(error) } as const
       const condition = alarm === undefined ? step : alarm(error)
       yield* observeIfWatched(this, condition, { after, since, isSample: true })
-      if (condition !== undefined && Option.isSome(yield* Effect.serviceOption(Alarms))) return
       const firstDue = since + millis(after ?? timesOf(condition ?? step).after)
+      if (condition !== undefined && now >= firstDue) yield* (yield* OnLastingFailure)(condition)
+      if (condition !== undefined && Option.isSome(yield* Effect.serviceOption(Alarms))) return
       if (now < (loggedAt === undefined ? firstDue : loggedAt + logAgainAfter)) return
       this.#failing = { since, loggedAt: now }
       yield* Effect.logWarning(`cannot ${what}, and keeps trying: ${step.failure}`)

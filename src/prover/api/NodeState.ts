@@ -42,7 +42,9 @@ export const ClusterHost = Schema.Struct({
   /** The control roles that it runs. */
   roles: Schema.Array(Schema.String),
   /** When it was last heard of, in milliseconds since 1970, or `null` while it runs. */
-  goneSince: Schema.NullOr(Schema.Finite)
+  goneSince: Schema.NullOr(Schema.Finite),
+  /** What it cannot use, such as `L1`. Absent if it has no such alarm. */
+  lacks: Schema.optionalKey(Schema.Array(Schema.String))
 }).annotate({ identifier: "ClusterHost" })
 export type ClusterHost = typeof ClusterHost.Type
 

@@ -31,11 +31,17 @@ export const hostText = ({ goneSince, kinds, roles }: ClusterHost): string => {
   return `${kind}: ${roles.join(", ") || "spare"}`
 }
 
+export const lacksText = (lacks: ReadonlyArray<string>): string => `cannot use ${lacks.join(" and ")}`
+
+/** The outage of a host whose work others do is only a warning. */
+const isBlockedBy = ({ alarms }: Pick<Node, "alarms">, ...codes: ReadonlyArray<string>): boolean =>
+  alarms.some((alarm) => isBlocking(alarm) && codes.includes(alarm.code))
+
 /** Whether the node cannot read the ledger, so that the rollup may have blocks which it does not know. */
-export const lacksLedger = ({ alarms }: Pick<Node, "alarms">): boolean => alarms.some(({ code }) => code === "LedgerUnavailable")
+export const lacksLedger = (node: Pick<Node, "alarms">): boolean => isBlockedBy(node, "LedgerUnavailable")
 
 /** Whether the node cannot read L1, so that more may be settled than it knows. */
-export const lacksL1 = ({ alarms }: Pick<Node, "alarms">): boolean => alarms.some(({ code }) => code === "L1Unavailable" || code === "L1Unreadable")
+export const lacksL1 = (node: Pick<Node, "alarms">): boolean => isBlockedBy(node, "L1Unavailable", "L1Unreadable")
 
 /** Whether a host cannot use its database, so that it hears nothing of the roles. */
 export const lacksDatabase = ({ hosts }: Pick<Node, "hosts">): boolean => hosts?.length === 0

@@ -33,7 +33,7 @@ const openAccount = Effect.fnUntraced(function*({ data, gossip, l1 }: NodeConfig
   yield* authorisationOf(prover, hintDomain(deployment), secret)
 })
 
-const remoteSignerCheck = (signer: RemoteSigner): Check => ({
+export const remoteSignerCheck = (signer: RemoteSigner): Check => ({
   subject: "the remote signer",
   look: Effect.match(signed(() => expectAccountAt(signer)), {
     onSuccess: () => undefined,

@@ -5,7 +5,7 @@
  * For a moment, two hosts may run the same role. All its writes that lead to external effects are fenced by its lease. So the earlier host
  * can write nothing more, and stops (ND-3).
  */
-import { Context, Duration, Effect, FiberHandle, Layer, Stream } from "effect"
+import { Context, Duration, Effect, FiberHandle, Layer, Option, Stream } from "effect"
 import { EntityId, Sharding } from "effect/cluster"
 import { alarmed } from "../../platform/process/Loops.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
@@ -40,21 +40,31 @@ const group = "control"
 /** The name of a role's singleton. It determines the host, so each hand-over changes it. */
 const nameAt = (role: string, place: number): string => place === 0 ? role : `${role}/${place}`
 
-/** Number of names to try for a hand-over. If there is another host, one of them is assigned to it. */
-const placesAhead = 64
+/** Number of names to try for a hand-over. Some of them are assigned to each host, even to one with a single shard. */
+const placesAhead = 512
+
+/** Gives a role the next name that is assigned to this host, or to another. Does nothing if there is none. */
+const move = Effect.fnUntraced(function*(role: string, place: number, to: "here" | "away", warning: string) {
+  const { getShardId, hasShardId } = yield* Sharding.Sharding
+  const leases = yield* RoleLeases
+  for (let next = place + 1; next <= place + placesAhead; next++) {
+    if (hasShardId(getShardId(EntityId.make(nameAt(role, next)), group)) !== (to === "here")) continue
+    yield* Effect.logWarning(warning)
+    return yield* leases.handOver(role, place, next)
+  }
+})
 
 /**
  * Hands a role over to another host. If this host has all shards, for instance as the only host, nothing happens, and the next failure
  * tries again.
  */
-const handOver = Effect.fnUntraced(function*(role: string, place: number) {
-  const { getShardId, hasShardId } = yield* Sharding.Sharding
-  const leases = yield* RoleLeases
-  for (let next = place + 1; next <= place + placesAhead; next++) {
-    if (hasShardId(getShardId(EntityId.make(nameAt(role, next)), group))) continue
-    yield* Effect.logWarning(`handing the ${role} over to another host, because it keeps failing here`)
-    return yield* leases.handOver(role, place, next)
-  }
+const handOver = (role: string, place: number) =>
+  move(role, place, "away", `handing the ${role} over to another host, because it keeps failing here`)
+
+/** Moves a role to this host. */
+export const takeOver = Effect.fnUntraced(function*(role: string, reason: string) {
+  const place = yield* Stream.runHead((yield* RoleLeases).places(role))
+  yield* move(role, Option.getOrElse(place, () => 0), "here", `taking the ${role} over, because ${reason}`)
 })
 
 /** Takes the role, and runs it until another host takes it. */

@@ -4,8 +4,9 @@
  *
  * A host's own alarms do not pass through the database. Otherwise no host could show that the database is down.
  */
-import { Array, Context, Duration, Effect, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Array, Context, Duration, Effect, Layer, Option, Schedule, Schema, Stream, Struct, SubscriptionRef } from "effect"
 import { Alarm } from "../../domain/Alarm.ts"
+import { type Dependency, outageIn } from "../../domain/conditions/Dependencies.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { Database } from "../store/Database.ts"
@@ -33,19 +34,29 @@ const from = (host: string, alarms: ReadonlyArray<Alarm>): ReadonlyArray<HostAla
 const united = (own: ReadonlyArray<HostAlarm>, others: ReadonlyArray<HostAlarm>): ReadonlyArray<Alarm> => {
   const oldestFirst = [...own, ...others].sort((left, right) => left.alarm.since - right.alarm.since)
   return Object.values(Array.groupBy(oldestFirst, ({ alarm }) => alarm.message)).map((same) => {
-    return new Alarm({ ...same[0].alarm, hosts: same.map(({ host }) => host).sort() })
+    const isCovered = same.every(({ alarm }) => alarm.isCovered === true)
+    return new Alarm({ ...Struct.omit(same[0].alarm, ["isCovered"]), hosts: same.map(({ host }) => host).sort(), ...isCovered && { isCovered } })
   })
 }
+
+/** Marks this host's alarms about the dependencies for which other hosts stand in (`CoverWatch.ts`). */
+export const ShowCover = Context.Reference<(covered: ReadonlyArray<Dependency>) => Effect.Effect<void>>("lignum/ShowCover", {
+  defaultValue: () => () => Effect.void
+})
+
+const marked = (alarms: ReadonlyArray<Alarm>, covered: ReadonlyArray<Dependency | undefined>): ReadonlyArray<Alarm> =>
+  alarms.map((alarm) => covered.includes(outageIn(alarm.cause)) ? new Alarm({ ...alarm, isCovered: true }) : alarm)
 
 /** How often a host repeats its alarms. They are dropped after three intervals of silence. */
 export const usualInterval = Duration.seconds(10)
 
 export const layer = (host: string, interval: Duration.Duration = usualInterval): Layer.Layer<Alarms, never, Database> =>
-  Layer.effect(
-    Alarms,
+  Layer.effectContext(
     Effect.gen(function*() {
       const { commit, news, now, read, sql } = yield* Database
       const own = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
+      const covered = yield* SubscriptionRef.make<ReadonlyArray<Dependency>>([])
+      const ownAlarms = Stream.zipLatestWith(own.changes, SubscriptionRef.changes(covered), marked)
       yield* Effect.orDie(read(createTable(sql`CREATE TABLE IF NOT EXISTS host_alarms (host TEXT PRIMARY KEY, body TEXT NOT NULL, said_at FLOAT8 NOT NULL)`)))
 
       /** Two hosts with one name would overwrite each other's alarms, so the superseded one uses another row. */
@@ -64,7 +75,7 @@ export const layer = (host: string, interval: Duration.Duration = usualInterval)
           { result: undefined, news: [["alarms", host]] as const }
         )))
       })
-      const due = Stream.zipLatest(own.changes, Stream.fromSchedule(Schedule.spaced(interval)))
+      const due = Stream.zipLatest(ownAlarms, Stream.fromSchedule(Schedule.spaced(interval)))
       const sharing = Stream.runForEach(due, ([alarms]) => say(alarms))
 
       const readOthers = Effect.gen(function*() {
@@ -80,8 +91,8 @@ export const layer = (host: string, interval: Duration.Duration = usualInterval)
       const loops = { "sharing of alarms": sharing, "listener for alarms": listening }
       yield* Effect.provideService(superviseLoops(loops), Alarms, own)
 
-      const all = Stream.zipLatestWith(own.changes, SubscriptionRef.changes(others), (here, there) => united(from(host, here), there))
+      const all = Stream.zipLatestWith(ownAlarms, SubscriptionRef.changes(others), (here, there) => united(from(host, here), there))
       const changes = Stream.changesWith(all, sameAlarms)
-      return Alarms.of({ ...own, changes })
+      return Context.make(Alarms, { ...own, changes }).pipe(Context.add(ShowCover, (now) => SubscriptionRef.set(covered, now)))
     })
   )

@@ -19,9 +19,12 @@ import type { Fence } from "../store/Fence.ts"
 import * as PostgresDatabase from "../store/PostgresDatabase.ts"
 import { RoleLeases } from "../store/RoleLeases.ts"
 import { ControlHost, controlRole } from "./ControlRoles.ts"
+import { watchCover } from "./CoverWatch.ts"
 import { watchHostKeys } from "./HostKeys.ts"
 import { joinCluster, type MembershipOptions } from "./Membership.ts"
+import { portProbes, type Probes } from "./Probes.ts"
 import * as ProvingJob from "./ProvingJob.ts"
+import { watchForRelief } from "./ReliefWatch.ts"
 import type { RoleStatus } from "./RoleStatus.ts"
 import * as SharedAlarms from "./SharedAlarms.ts"
 
@@ -37,6 +40,8 @@ interface HostControl<R> {
   readonly ports: Context.Context<ControlPorts>
   /** The network of other provers, built on the host of the proof exchange. Without it, the operator works alone. */
   readonly gossip?: Layer.Layer<never, unknown>
+  /** Try the dependencies that no port reaches. */
+  readonly probes?: Probes
   /** Makes the children that run beside the roles. */
   readonly beside?: Effect.Effect<ReadonlyArray<ControlChild<R>>, never, ControlServices | ControlHost | RoleLeases | Scope.Scope | R>
 }
@@ -57,16 +62,22 @@ export const openHostDatabase = Effect.fnUntraced(function*(url: Redacted.Redact
   return Context.merge(database, yield* Context.get(database, Database).read(Effect.provideContext(tables, database)))
 })
 
+/** Starts the watches that every host has. */
+export const watchHost = Effect.andThen(watchDatabase, superviseLoops({ "watch of this host's outages": watchCover }))
+
 /** Starts the supervised proving worker. Returns an effect that drains the worker and completes when it has no more jobs. */
-const startWorker = Effect.fnUntraced(function*(drainWithin: Duration.Input) {
+export const startWorker = Effect.fnUntraced(function*(drainWithin: Duration.Input) {
   let present: ProvingWorker["Service"] | undefined
   yield* Effect.flatMap(supervise([provingWorker((worker) => void (present = worker))], alarmed(yield* Alarms)), heedRestarts)
   return Effect.suspend(() => present?.drain(drainWithin) ?? Effect.void)
 })
 
-const startControl = Effect.fnUntraced(function*<R>({ beside = Effect.succeed([]), gossip = Layer.empty, ports }: HostControl<R>) {
+/** Offers this host for every control role. */
+export const startControl = Effect.fnUntraced(function*<R>({ beside = Effect.succeed([]), gossip = Layer.empty, ports, probes }: HostControl<R>) {
   const surroundings = Context.merge(ports, yield* Effect.provideContext(roleSurroundings, ports))
+  const relief = Effect.flatMap(portProbes, (ofPorts) => watchForRelief({ ...ofPorts, ...probes }))
   yield* Effect.provideContext(superviseLoops({ "watch of the hosts' keys": watchHostKeys }), surroundings)
+  yield* Effect.provideContext(superviseLoops({ "watch of the other hosts' outages": relief }), surroundings)
   const withGossip = ({ name, start }: ControlChild): ControlChild => ({
     name,
     start: Effect.flatMap(Layer.build(gossip), (built) => Effect.provideContext(start, built))
@@ -83,7 +94,7 @@ const startControl = Effect.fnUntraced(function*<R>({ beside = Effect.succeed([]
 export const startHost = Effect.fnUntraced(function*<R = never>(options: HostOptions<R>) {
   const { control, drainWithin, proves } = options
   const { name, sizes } = yield* ProvingHost
-  yield* watchDatabase
+  yield* watchHost
   const drain = yield* Effect.cached(proves ? yield* startWorker(drainWithin) : Effect.void)
   // Finalizers run backwards: the drain begins before the roles move, and the host waits for its end afterwards.
   yield* Effect.addFinalizer(() => drain)

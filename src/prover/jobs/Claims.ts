@@ -5,6 +5,7 @@ import { Effect, Option } from "effect"
 import type { SqlError, Statement } from "effect/sql"
 import type { Database } from "../store/Database.ts"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
+import type { Room } from "./HostChoice.ts"
 import { forgetRows, type InputRow, inputColumns, specOf } from "./JobRows.ts"
 import type { Capabilities, JobSpec, Lease } from "./Jobs.ts"
 import { whyGivenUp } from "./Quarantine.ts"
@@ -22,11 +23,14 @@ export interface Take {
   readonly wanted: () => boolean
   /** Undefined while the operator's hosts are about equally fast. */
   readonly chooser: () => Chooser | undefined
+  /** Undefined for the only host, whose jobs could not begin elsewhere either. */
+  readonly room: () => Room | undefined
 }
 
 interface Claiming extends Take {
   /** The positions of the only jobs to claim. Default: any. */
   readonly only?: ReadonlyArray<number> | undefined
+  readonly within?: Room | undefined
 }
 
 interface ClaimedRow extends InputRow {
@@ -59,13 +63,18 @@ const leasesOf = (rows: ReadonlyArray<Claimed>): ReadonlyArray<Lease> =>
 /** The most attempts of a job. A larger number is damaged, and the next one might not fit into its column. */
 const mostAttempts = 1_000_000_000
 
-const claim = (database: Database["Service"], { can, most, only, session }: Claiming) => {
+const fitting = (room: Room | undefined): string => {
+  if (room === undefined) return "true"
+  return `CASE WHEN kind = 'submission' THEN ${room.forL1} ELSE ${room.workers > 0} END`
+}
+
+const claim = (database: Database["Service"], { can, most, only, session, within }: Claiming) => {
   const { dialect, sql } = database
   const shared = dialect === "postgres"
   // A session that has expired gets no more jobs, and cannot expire while it gets one.
   const alive = sql`(SELECT 1 FROM job_hosts WHERE session = ${session} ${sql.literal(shared ? "FOR KEY SHARE" : "")})`
   const ready = sql`SELECT seq FROM jobs WHERE state = 'ready' AND ${alive} = 1 AND ${sql.in("proof_system", can.proofSystems)} AND ${sql.in("size", can.sizes)}
-    AND cores <= ${can.cores} AND memory <= ${can.memory} ${only ? sql`AND ${sql.in("seq", only)}` : sql.literal("")} ORDER BY priority DESC, seq LIMIT ${most}`
+    AND ${sql.literal(fitting(within))} AND cores <= ${can.cores} AND memory <= ${can.memory} ${only ? sql`AND ${sql.in("seq", only)}` : sql.literal("")} ORDER BY priority DESC, seq LIMIT ${most}`
   // An array is evaluated once. For a table, the query plan might do so for every row.
   const chosen = shared ? sql`seq = ANY(ARRAY(${ready} FOR UPDATE SKIP LOCKED))` : sql`seq IN (${ready})`
   return sql<ClaimedRow>`UPDATE jobs SET state = 'running', session = ${session},
@@ -123,9 +132,11 @@ export const take = Effect.fnUntraced(function*(transaction: Transaction, databa
   const chooser = asked.chooser()
   const only = chooser && (yield* readyFor(transaction, database, chooser, asked.most))
   if (only?.length === 0) return []
+  const within = chooser === undefined ? asked.room() : undefined
+  const most = Math.min(asked.most, Math.max(within?.workers ?? Infinity, 1))
   const taken: Array<Claimed> = []
-  for (let more = asked.most; more > 0; more = asked.most - taken.length) {
-    const claimed = yield* claimAndBegin(database, { ...asked, most: more, only }, now)
+  for (let more = most; more > 0; more = most - taken.length) {
+    const claimed = yield* claimAndBegin(database, { ...asked, most: more, only, within }, now)
     const fit = yield* putAway(transaction, database, claimed)
     taken.push(...fit)
     if (fit.length === claimed.length) break

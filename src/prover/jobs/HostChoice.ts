@@ -7,6 +7,7 @@
  * Example: a rig needs 16 s for a block, and a farm 128 s. The rig is free, so the farm leaves block 1 to it. The farm
  * takes block 2. After 16 s the rig is done, and takes block 3 if that waits. If no job comes, it takes block 2 over.
  */
+import type { Dependency } from "../../domain/conditions/Dependencies.ts"
 import type { Capabilities, HostView, JobSpec } from "./Jobs.ts"
 import { classOf, isMuchLonger, timesOf } from "./JobTimes.ts"
 
@@ -56,9 +57,54 @@ export const canDo = (can: Capabilities, job: Pick<JobSpec, "requires" | "size">
   return can.proofSystems.includes(proofSystem) && can.sizes.includes(job.size) && cores <= can.cores && memory <= can.memory
 }
 
+type Peer = Pick<HostView, "can" | "draining">
+
+const proves = ({ can, draining }: Peer): boolean => !draining && freeWorkers(can, []) > 0
+
+/** Only a block has a witness file. */
+const needs = ({ kind }: Pick<JobSpec, "kind">, dependency: string): boolean =>
+  kind === "block" || dependency === "the proving service" satisfies Dependency
+
+const isHeldUp = ({ lacks = [] }: Pick<Capabilities, "lacks">, job: Pick<JobSpec, "kind">): boolean =>
+  lacks.some((dependency) => needs(job, dependency))
+
+/** Whether a host leaves a job to the others, because it lacks something for it. If they all do, it takes the job. */
+export const standsAside = (
+  can: Pick<Capabilities, "lacks">,
+  others: ReadonlyArray<Peer>,
+  job: Pick<JobSpec, "kind" | "requires" | "size">
+): boolean => isHeldUp(can, job) && others.some((other) => proves(other) && canDo(other.can, job) && !isHeldUp(other.can, job))
+
+/** The number of other hosts that can do all that one can, apart from the `failing` ones. */
+export const standIns = (own: string, hosts: ReadonlyArray<HostView>, failing: ReadonlyArray<string | undefined>): number => {
+  const { proofSystems = [], sizes = [] } = hosts.find(({ name }) => name === own)?.can ?? {}
+  return hosts.filter((host) =>
+    host.name !== own && !failing.includes(host.name) && proves(host) &&
+    sizes.every((size) => host.can.sizes.includes(size)) &&
+    proofSystems.every((system) => host.can.proofSystems.includes(system))
+  ).length
+}
+
+/** The hosts without those that stand aside. */
+export const workingHosts = (hosts: ReadonlyArray<HostView>): ReadonlyArray<HostView> => {
+  const lacking = hosts.filter(({ can: { lacks = [] } }) => lacks.length > 0).map(({ name }) => name)
+  return hosts.filter(({ name }) => !lacking.includes(name) || standIns(name, hosts, lacking) === 0)
+}
+
+/** What a host can begin at once. A job beyond that would wait in it, while another host may be free. */
+export interface Room {
+  readonly workers: number
+  readonly forL1: boolean
+}
+
+export const roomOf = (can: Capabilities, held: ReadonlyArray<Pick<JobSpec, "kind">>): Room => ({
+  workers: freeWorkers(can, held),
+  forL1: held.filter(isForL1).length < (can.forUpdates || Infinity)
+})
+
 /** Whether a host has to choose. Among equals, it takes the most urgent jobs without a look at the others. */
-export const mustChoose = ({ times = {} }: Capabilities, others: ReadonlyArray<HostView>): boolean =>
-  others.some((other) =>
+export const mustChoose = ({ lacks = [], times = {} }: Capabilities, others: ReadonlyArray<HostView>): boolean =>
+  lacks.length > 0 || others.some((other) =>
     Object.keys(times).some((jobClass) => {
       const both = timesOf({ times }, other.can, jobClass)
       return both === undefined ? other.running.length > 0 : isMuchLonger(Math.max(...both), Math.min(...both))
@@ -85,7 +131,7 @@ const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJ
   if (job.troubles >= mostTroubles) return false
   const faster = [...vacancies.keys()].filter((host) => {
     const [own = 0, its = 0] = timesOf(can, host.can, classOf(job)) ?? []
-    if (host.draining || !canDo(host.can, job) || !isMuchLonger(own, its)) return false
+    if (host.draining || isHeldUp(host.can, job) || !canDo(host.can, job) || !isMuchLonger(own, its)) return false
     // A job that has waited for as long as this host needs shows that the faster ones do not keep up.
     return job.age < own / its * (host.can.times?.[classOf(job)] ?? its)
   })
@@ -96,10 +142,11 @@ const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJ
 }
 
 /** A broken host is always free, so it would use up the attempts of a job that a sound host could do. */
-const failsMore = ({ session }: FreeHost, others: ReadonlyArray<OtherHost>, job: OpenJob): boolean => {
+const failsMore = ({ can, session }: FreeHost, others: ReadonlyArray<OtherHost>, job: OpenJob): boolean => {
   const own = job.failures?.get(session) ?? 0
-  const doesBetter = ({ can, draining, session }: OtherHost): boolean =>
-    !draining && freeWorkers(can, []) > 0 && canDo(can, job) && (job.failures?.get(session) ?? 0) < own
+  const doesBetter = (other: OtherHost): boolean =>
+    proves(other) && canDo(other.can, job) && !standsAside(other.can, [{ can, draining: false }, ...others], job) &&
+    (job.failures?.get(other.session) ?? 0) < own
   return own >= mostTroubles && others.some(doesBetter)
 }
 
@@ -108,7 +155,7 @@ export const chooseJobs = <J extends OpenJob>(me: FreeHost, others: ReadonlyArra
   const held = Map.groupBy(jobs, ({ holder }) => holder)
   const vacancies = new Map(others.map((host) => [host, freeWorkers(host.can, held.get(host.session) ?? [])]))
   const isChosen = (job: J): boolean => {
-    if (failsMore(me, others, job)) return false
+    if (standsAside(me.can, others, job) || failsMore(me, others, job)) return false
     if (job.holder === undefined) return !leaves(me, vacancies, job)
     const holder = others.find(({ session }) => session === job.holder)
     return holder !== undefined && takesOver(me, holder.can, job)

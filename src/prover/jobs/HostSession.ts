@@ -6,7 +6,7 @@ import { Effect, Fiber, Option, PubSub, type Scope, Stream, SubscriptionRef } fr
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { Database } from "../store/Database.ts"
 import { heldBy, leaseKey } from "./Claims.ts"
-import { freeWorkers, mustChoose } from "./HostChoice.ts"
+import { mustChoose, type Room, roomOf } from "./HostChoice.ts"
 import { type InputRow, inputColumns, specOf } from "./JobRows.ts"
 import type { Capabilities, Host, JobSpec, Lease, OutputInvalid, Progress } from "./Jobs.ts"
 import { classOf, JobTimer } from "./JobTimes.ts"
@@ -92,8 +92,12 @@ export class HostSession {
     return this.failedAt !== undefined || mustChoose(this.can, this.others.map(({ view }) => view))
   }
 
+  private get room(): Room {
+    return roomOf(this.machine, Array.from(this.held.values(), ({ spec }) => spec))
+  }
+
   private get free(): number {
-    return freeWorkers(this.machine, Array.from(this.held.values(), ({ spec }) => spec))
+    return this.room.workers
   }
 
   private chooser(askedAt: number): Chooser | undefined {
@@ -121,6 +125,7 @@ export class HostSession {
     const held = yield* database.read(heldBy(database, this.session)).pipe(Effect.orDie)
     for (const lease of held) this.held.set(leaseKey(lease), lease)
     if (held.length > 0) yield* this.needs.noteRunning
+    yield* this.compare
     return held
   })
 
@@ -154,8 +159,9 @@ export class HostSession {
     const hadToChoose = this.mustChoose
     if ((yield* uptime) - (this.failedAt ?? Infinity) > waryFor) this.failedAt = undefined
     const all = yield* Effect.ensuring(this.needs.allHosts, Effect.sync(() => void (this.isComparing = false)))
+    const hadOthers = this.others.length > 0
     this.others = all.filter(({ session }) => session !== this.session)
-    if (hadToChoose || this.mustChoose) yield* this.needs.lookAgain
+    if (hadToChoose || this.mustChoose || (hadOthers && this.others.length === 0)) yield* this.needs.lookAgain
   })
 
   /** Checks which of its leases have ended without it. */
@@ -170,16 +176,21 @@ export class HostSession {
       if (takenAt !== undefined && reason !== "expired") {
         this.timer.stopped(classOf(lease.spec), (yield* uptime) - takenAt, this.others.map(({ view }) => view.can))
       }
-      this.drop(lease)
+      yield* this.drop(lease)
       yield* PubSub.publish(this.revocations, { job: lease.job, attempt: lease.attempt, why: reason })
     }
   })
 
-  private drop(lease: LeaseName): void {
-    this.held.delete(leaseKey(lease))
-    this.progress.delete(leaseKey(lease))
-    this.toTell = true
-  }
+  /** The request of a host with a slot for L1 may be waiting for room, and not for a job. */
+  private readonly drop = (lease: LeaseName): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      const { forL1, workers } = this.room
+      this.held.delete(leaseKey(lease))
+      this.progress.delete(leaseKey(lease))
+      this.toTell = true
+      const wasFull = Boolean(this.machine.forUpdates) && (workers <= 0 || !forL1)
+      return wasFull && this.others.length > 0 ? this.needs.lookAgain : Effect.void
+    })
 
   private readonly ask = Effect.fnUntraced(function*(this: HostSession, most: number, wanted: () => boolean) {
     const askedAt = yield* uptime
@@ -191,7 +202,8 @@ export class HostSession {
       most,
       holds: (lease) => this.held.has(leaseKey(lease)),
       wanted,
-      chooser: () => this.chooser(askedAt)
+      chooser: () => this.chooser(askedAt),
+      room: () => this.others.length === 0 ? undefined : this.room
     })) as ReadonlyArray<Lease>
     if (leases.length === 0) return leases
     const now = yield* uptime
@@ -226,7 +238,7 @@ export class HostSession {
   private readonly report = Effect.fnUntraced(function*(this: HostSession, lease: LeaseName, end: Report["end"]) {
     if (end._tag !== "Done") this.failedAt = yield* uptime
     const counted = yield* this.needs.ask({ _tag: "Report", session: this.session, job: lease.job, attempt: lease.attempt, end })
-    this.drop(lease)
+    yield* this.drop(lease)
     return counted === true
   })
 

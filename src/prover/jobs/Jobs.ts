@@ -92,7 +92,9 @@ export const Capabilities = Schema.Struct({
   /** MiB. */
   memory: Schema.Int,
   /** Its usual milliseconds for each class of jobs that it has timed (`JobTimes.ts`). */
-  times: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite.check(Schema.isGreaterThan(0))))
+  times: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite.check(Schema.isGreaterThan(0)))),
+  /** The dependencies for which its jobs have waited long enough to raise an alarm (`HostOutages.ts`). */
+  lacks: Schema.optionalKey(Schema.Array(Schema.String))
 })
 export type Capabilities = typeof Capabilities.Type
 

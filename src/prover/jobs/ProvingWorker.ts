@@ -18,6 +18,7 @@ import { Purse } from "../../proofs/Purse.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { Purchases } from "../store/Purchases.ts"
 import { type FailedAttempt, type Health, healthy, HostHealth } from "./HostHealth.ts"
+import { type JobHandedOver, makeHostOutages } from "./HostOutages.ts"
 import { HostProvers } from "./HostProvers.ts"
 import { purseOf } from "./JobPurse.ts"
 import { farewell, type Revocation } from "./HostSession.ts"
@@ -84,6 +85,13 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const host = yield* jobs.host({ name, can: provers.can })
       /** Why each attempt would be interrupted. A command hears of it after the attempt's fiber has ended. */
       const endings = new Map<string, { reason: CancelReason }>()
+      let lacking: Pick<Capabilities, "lacks"> = {}
+      const announce = Effect.suspend(() => host.resize({ ...provers.can, ...lacking }))
+      const outages = yield* makeHostOutages({
+        name,
+        jobs,
+        announce: (lacks) => Effect.andThen(Effect.sync(() => lacking = lacks.length === 0 ? {} : { lacks }), announce)
+      })
       const inHand = yield* FiberMap.make<string, void, never>()
       const restarts = new Restarts()
       const health = new HostHealth()
@@ -114,7 +122,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
 
       /** The job keeps its slot while it backs off. Otherwise it would take the other slots, too, and no other job could show that the service is up. */
       const awaitService = Effect.fnUntraced(function*(lease: Lease, attempt: FailedAttempt, reason: string) {
-        const { isJobAtFault, refusals } = yield* service.refused(attempt, reason)
+        const { isDown, isJobAtFault, refusals } = yield* service.refused(attempt, reason)
+        if (isDown) yield* outages.hearOfService(true)
         if (isJobAtFault) return yield* host.failed(lease, reason, false)
         const since = yield* Clock.currentTimeMillis
         yield* host.progress({ job: lease.job, attempt: lease.attempt, since, fraction: 0, stage: "backing off" })
@@ -122,7 +131,11 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
         return yield* host.giveBack([lease], reason)
       })
 
-      const hearFailure = Effect.fnUntraced(function*(lease: Lease, began: number, error: ProvingFailed | OutputInvalid) {
+      const hearFailure = Effect.fnUntraced(function*(lease: Lease, began: number, error: ProvingFailed | OutputInvalid | JobHandedOver) {
+        if (error._tag === "JobHandedOver") {
+          yield* Effect.logWarning(`leaving ${lease.spec.subject} to another host, because ${error.reason}`)
+          return yield* host.giveBack([lease], plainText(error.reason))
+        }
         const attempt = { spec: lease.spec, began, ended: yield* uptime }
         yield* Effect.logWarning(error.message)
         if (error._tag === "OutputInvalid") return yield* countFailure(attempt, error.message)
@@ -148,7 +161,8 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const stored = attempt === 1 ? undefined : Option.getOrUndefined(yield* jobs.get(job))
           const factor = limitFactor(Number(yield* proverGasOf(spec)), Number(blockGas))
           const limit = timeLimitOf(timeLimit, system, stored?.attempts ?? [], factor)
-          const output = yield* withTimeLimit({ subject: spec.subject, ...limit }, onProgress, (hear) => perform(systems, spec, hear)).pipe(
+          const proving = withTimeLimit({ subject: spec.subject, ...limit }, onProgress, (hear) => perform(systems, spec, hear))
+          const output = yield* outages.guard(spec, proving).pipe(
             Effect.provideService(Purse, purse),
             Effect.provideService(WhyCancelled, () => ending.reason),
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),
@@ -162,6 +176,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           health.succeeded(spec, yield* uptime)
           yield* change(() => health.worst)
           yield* service.succeeded(spec, began)
+          yield* outages.hearOfService(false)
         },
         (proving, lease, began) =>
           restarts.watch(lease.spec, proving).pipe(
@@ -195,7 +210,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       })
 
       const resize = Effect.fnUntraced(function*(can: Capabilities) {
-        yield* host.resize(can)
+        yield* announce
         const { draining } = yield* change(() => ({ slots: can.slots }))
         if (!draining) yield* FiberHandle.run(intake, Effect.forever(takeMore))
       })

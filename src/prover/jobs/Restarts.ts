@@ -10,6 +10,7 @@
 import { Effect } from "effect"
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { ProofSystem, ProvingFailed } from "../../proofs/ProofSystem.ts"
+import type { JobHandedOver } from "./HostOutages.ts"
 import type { JobId, JobSpec, Lease, OutputInvalid } from "./Jobs.ts"
 import { classOf } from "./JobTimes.ts"
 import { type Streak, Streaks } from "./Streaks.ts"
@@ -40,11 +41,12 @@ export class Restarts {
   readonly hearRetry: Effect.Effect<void> = Effect.map(uptime, (now) => void (this.#retriedAt = now))
 
   /** Notes how an attempt ends. */
-  watch<E extends ProvingFailed | OutputInvalid>(spec: JobSpec, attempt: Effect.Effect<void, E>): Effect.Effect<void, E> {
+  watch<E extends ProvingFailed | OutputInvalid | JobHandedOver>(spec: JobSpec, attempt: Effect.Effect<void, E>): Effect.Effect<void, E> {
     return attempt.pipe(
       Effect.tap(() => Effect.map(uptime, (now) => this.#noteSuccess(spec, now))),
       Effect.tapError((error) =>
         Effect.map(uptime, (now) => {
+          if (error._tag === "JobHandedOver") return
           if (error._tag === "ProvingFailed" && (error.byLedger === true || error.byService === true)) return
           for (const key of [spec.id, classOf(spec)]) this.#historyOf(spec).failing.extend(key, now)
         })

@@ -8,7 +8,8 @@
  * Example: the service refuses block 5, and proves block 6. Five more refusals quarantine block 5. If the service also
  * refuses block 7, nothing counts until its next proof.
  */
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
+import { timesOf } from "../../domain/Condition.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { type FailedAttempt, recursWithin } from "./HostHealth.ts"
 import type { JobSpec } from "./Jobs.ts"
@@ -21,11 +22,14 @@ export interface Refused {
   /** The job's consecutive refusals on this host. */
   readonly refusals: number
   readonly isJobAtFault: boolean
+  /** Whether the service has refused this kind of proof for long enough to raise an alarm. */
+  readonly isDown: boolean
 }
 
 export class ServiceHealth {
   readonly #refusals = new Streaks()
   readonly #refusalsWhileUp = new Streaks()
+  readonly #refusalsOfKind = new Streaks()
   /** The start of the newest job that has succeeded without a refusal. */
   #upAt = -Infinity
   #isUp = false
@@ -47,13 +51,16 @@ export class ServiceHealth {
     yield* observeIfWatched(sourceFor(id), isJobAtFault ? undefined : { ...failing, ...counts && { subject } }, sample)
     // Peers may overtake every job before its second attempt, so each kind of proof is watched, too.
     yield* observeIfWatched(sourceFor(kind), isJobAtFault ? undefined : failing, sample)
-    return { refusals: count, isJobAtFault }
+    if (isJobAtFault) this.#refusalsOfKind.end(kind)
+    const lasted = isJobAtFault ? 0 : ended - this.#refusalsOfKind.extend(kind, ended).since
+    return { refusals: count, isJobAtFault, isDown: lasted >= Duration.toMillis(timesOf(failing).after) }
   })
 
   readonly succeeded = Effect.fnUntraced(function*(this: ServiceHealth, { id, kind }: JobSpec, began: number) {
     // A job that succeeds after a refusal shows an outage, which may return.
     if (this.#refusals.of(id) === undefined) this.#upAt = Math.max(this.#upAt, began)
     this.#isUp = true
+    this.#refusalsOfKind.end(kind)
     yield* this.forget(id)
     yield* observeIfWatched(sourceFor(kind), undefined)
   })

@@ -11,6 +11,7 @@ import { type Job, Jobs, JobState } from "../jobs/Jobs.ts"
 import type { L1 } from "../../chains/l1/L1.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ClusterHost } from "../api/NodeState.ts"
+import { lacksOf } from "../cluster/Relief.ts"
 import { connectRole, type RoleShape } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
 import { Database } from "../store/Database.ts"
@@ -87,6 +88,12 @@ export const setCosts = (costs: Costs) => (price: ProverPrice): Effect.Effect<vo
     costs.reservationPrice = costs.provingCost = price
   })
 
+const withLacks = (hosts: ReadonlyArray<ClusterHost>, alarms: ReadonlyArray<Alarm>): ReadonlyArray<ClusterHost> =>
+  hosts.map((host) => {
+    const lacks = lacksOf(host.name, alarms)
+    return lacks.length === 0 ? host : { ...host, lacks }
+  })
+
 const doneTwice = ({ attempts }: Job): boolean => attempts.filter(({ outcome }) => outcome === "done").length > 1
 /** The number of earnings to read at once. */
 const page = 1_000
@@ -107,7 +114,7 @@ export class NodeService extends Context.Service<NodeService, RoleShape<typeof N
       changes: () =>
         Stream.map(
           Stream.zipLatest(Stream.zipLatest(changes, alarms.changes), hosts ?? Stream.succeed(undefined)),
-          ([[roles, on], hosts]) => new NodeView({ account, chainId: Number(chainId), version, startedAt, roles, alarms: on, ...hosts && { hosts } })
+          ([[roles, on], hosts]) => new NodeView({ account, chainId: Number(chainId), version, startedAt, roles, alarms: on, ...hosts && { hosts: withLacks(hosts, on) } })
         ),
       record: () =>
         Effect.gen(function*() {

@@ -16,6 +16,7 @@
  * An example: a new field of `l1` is added to `L1Config`, and used in `l1Port`. It then reaches every host, because
  * `OperatorSettings` has each field that it does not leave to a machine by name.
  */
+import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { Context, Effect, Fiber, Layer, Option, Redacted, Schema, type Scope, Stream, Struct, SubscriptionRef } from "effect"
 import { join } from "node:path"
 import type { Signer } from "../../chains/l1/account/Signer.ts"
@@ -38,9 +39,12 @@ import { type ApiAddress, type ApiPort, openApiPort } from "../api/ApiPort.ts"
 import { serveApi } from "../api/ApiServer.ts"
 import { SourceHeights } from "../api/viewChanges.ts"
 import { diskCheck } from "../checks/FileChecks.ts"
+import { peersCheck } from "../checks/NetworkChecks.ts"
 import { watchNode } from "../checks/NodeChecks.ts"
+import { remoteSignerCheck } from "../checks/SignerChecks.ts"
 import { keepWatching } from "../checks/Watch.ts"
-import { identityBytes, loadIdentity } from "../gossip/libp2p/Identity.ts"
+import type { Probes } from "../cluster/Probes.ts"
+import { identityBytes, identityFrom, loadIdentity } from "../gossip/libp2p/Identity.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
 import { servePublic } from "../public/PublicAnswers.ts"
 import { FeeController, FeeControllerRpcs } from "../roles/fees/FeeController.ts"
@@ -153,6 +157,16 @@ const heightsOf = <E>({ addresses, operator }: NodePlan<E>): Context.Context<nev
   return Context.make(SourceHeights, operator.hasSource && heightOf)
 }
 
+/** Tries the signer and the peers, for a host that might take a role over. */
+const probesOf = <E>({ addresses, operator: { gossip, l1, peerKey } }: NodePlan<E>): Probes => {
+  const peerId = peerIdFromPrivateKey(identityFrom(peerKey)).toString()
+  const present = SubscriptionRef.get(addresses)
+  return {
+    "the signer": l1.signer && remoteSignerCheck(l1.signer).look,
+    "its peers": gossip && Effect.flatMap(present, ({ bootstrap }) => peersCheck({ ...gossip, bootstrap }, peerId).look)
+  }
+}
+
 /** Builds what the control roles need. */
 const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment: Deployment, signer: Signer, mergeWork: boolean) {
   const { addresses, operator, sharesAccount } = plan
@@ -188,7 +202,7 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
     const clients = Context.merge(yield* Effect.context<NodeClients>(), heightsOf(plan))
     yield* servePublic(yield* keepViews(Effect.succeed(clients)))
   })
-  return { ports, costs, gossip, serve, attend, serveTools }
+  return { ports, probes: probesOf(plan), costs, gossip, serve, attend, serveTools }
 })
 
 /** Makes the checks that run beside a node. A host that only proves needs no L1, so it checks only its disk. */

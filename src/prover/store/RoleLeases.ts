@@ -61,7 +61,7 @@ export class RoleLeases extends Context.Service<RoleLeases, {
   /** Releases the role, unless another host has taken it meanwhile. */
   readonly release: (lease: RoleLease) => Effect.Effect<void>
   readonly holder: (role: string) => Effect.Effect<Option.Option<Holder>>
-  /** How often hosts have handed the role over because it kept failing: the current number, then every change. */
+  /** Grows when a host hands the role over, or takes it over: the current number, then every change. */
   readonly places: (role: string) => Stream.Stream<number>
   /** Records a hand-over from one place to a later one, unless another host has recorded one meanwhile. */
   readonly handOver: (role: string, from: number, to: number) => Effect.Effect<void>

@@ -9,6 +9,7 @@ import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { Rotation } from "../../chains/ledger/Rotation.ts"
 import type { Header } from "../../domain/Block.ts"
 import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
+import type { Condition } from "../../domain/Condition.ts"
 import { removeAbandoned, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
@@ -95,7 +96,19 @@ export const fetchOnce = Effect.fnUntraced(function*(options: DownloadOptions) {
   return fetch
 })
 
-/** For a node: waits for the ledger, because an outage must not count against the job (ND-4), and raises alarms. */
+/** Repeats a download while the ledger or the disk is away, because an outage must not count against the job (ND-4). */
+export const despiteOutages = (file: string) => <A, R>(
+  download: Effect.Effect<A, DownloadError | ProvingFailed, R>
+): Effect.Effect<A, DownloadError | ProvingFailed, R> => {
+  const asking = askingLedger(file)
+  const outageIn = (error: DownloadError | ProvingFailed): Condition | undefined => {
+    if (error._tag === "WriteFailed") return { _tag: "DiskUnusable", reason: error.message }
+    return error._tag === "LedgerUnavailable" ? asking.alarm?.(error) : undefined
+  }
+  return retry(download, { ...asking, pause: downloadAgain, while: (error) => outageIn(error) !== undefined, alarm: outageIn })
+}
+
+/** For a node: waits out outages, and raises alarms. */
 export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptions) {
   const services = Context.pick(LedgerSource, Alarms)(yield* Effect.context<LedgerSource | Alarms>())
   const alarms = yield* Alarms
@@ -104,14 +117,8 @@ export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptio
   const fetch: FetchWitnessFile = Effect.fnUntraced(function*(header, file) {
     const { number } = header
     const source = `the file of ${unit.one} ${number}`
-    const asking = askingLedger(`witness file of ${unit.one} ${number}`)
     return yield* fetchFromAny(options, header, file).pipe(
-      retry({
-        ...asking,
-        pause: downloadAgain,
-        while: ({ _tag }) => _tag === "LedgerUnavailable",
-        alarm: (error) => error._tag === "LedgerUnavailable" ? asking.alarm?.(error) : undefined
-      }),
+      despiteOutages(`witness file of ${unit.one} ${number}`),
       Effect.tapErrorTag("FileRefused", ({ condition }) => alarms.observe(source, condition)),
       Effect.tap(alarms.observe(source, undefined)),
       Effect.mapError(asFailure(header, unit))

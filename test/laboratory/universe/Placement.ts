@@ -1,7 +1,7 @@
 /**
  * Stands in for `effect/cluster`, which needs sockets: it decides on which host each role runs.
  *
- * A role runs on its preferred host while that host is up, and otherwise on the other one. When a role moves back, both
+ * A role runs on its preferred host while that host is up, and otherwise on another one. When a role moves back, both
  * hosts run it for a moment, as in a real cluster. Only the role's lease then keeps the old host from writing.
  */
 import { Duration, Effect, FiberHandle, type Scope, Stream, SubscriptionRef } from "effect"
@@ -13,15 +13,17 @@ const [takesAfter, yieldsAfter] = [Duration.seconds(2), Duration.seconds(5)]
 
 export class Placement {
   readonly #seed: string
+  readonly #hosts: number
   readonly #up: SubscriptionRef.SubscriptionRef<ReadonlyArray<number>>
 
-  constructor(seed: string, up: SubscriptionRef.SubscriptionRef<ReadonlyArray<number>>) {
+  constructor(seed: string, hosts: number, up: SubscriptionRef.SubscriptionRef<ReadonlyArray<number>>) {
+    this.#hosts = hosts
     this.#seed = seed
     this.#up = up
   }
 
-  static make(seed: string): Effect.Effect<Placement> {
-    return Effect.map(SubscriptionRef.make<ReadonlyArray<number>>([]), (up) => new Placement(seed, up))
+  static make(seed: string, hosts: number = 2): Effect.Effect<Placement> {
+    return Effect.map(SubscriptionRef.make<ReadonlyArray<number>>([]), (up) => new Placement(seed, hosts, up))
   }
 
   /** Counts a host as up until the scope closes. Returns the parts of `Sharding` that control roles use. */
@@ -38,7 +40,7 @@ export class Placement {
   }
 
   #hostOf(name: string, up: ReadonlyArray<number>): number | undefined {
-    const preferred = seededRandom(this.#seed, "placement", name).integer(2)
+    const preferred = seededRandom(this.#seed, "placement", name).integer(this.#hosts)
     return up.includes(preferred) ? preferred : up[0]
   }
 

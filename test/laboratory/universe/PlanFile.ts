@@ -1,11 +1,13 @@
-/** A plan of either side, in a file. */
+/** A plan of any side, in a file. */
 import { Schema } from "effect"
 import { readFileSync } from "node:fs"
+import { ClusterPlan } from "./cluster/Plan.ts"
 import { Plan } from "./Plan.ts"
 import { RollupPlan } from "./rollup/Plan.ts"
 
 /** Throws if the file has no plan. */
-export const readPlan = (path: string | URL): Plan | RollupPlan => {
+export const readPlan = (path: string | URL): Plan | RollupPlan | ClusterPlan => {
   const json = JSON.parse(readFileSync(path, "utf8"))
-  return Schema.decodeUnknownSync(json?.side === undefined ? Plan : RollupPlan)(json, { onExcessProperty: "error" })
+  const schema = json?.side === undefined ? Plan : json.side === "cluster" ? ClusterPlan : RollupPlan
+  return Schema.decodeUnknownSync(schema)(json, { onExcessProperty: "error" })
 }

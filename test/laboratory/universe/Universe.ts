@@ -6,6 +6,8 @@ import { Effect, Exit, Logger } from "effect"
 import { createHash } from "node:crypto"
 import { oneLine } from "../../../src/platform/errors/Failure.ts"
 import { runVirtual } from "../../../src/laboratory/VirtualTime.ts"
+import { playCluster } from "./cluster/Cluster.ts"
+import type { ClusterPlan } from "./cluster/Plan.ts"
 import { mustRecover } from "./Economy.ts"
 import { injectFaults } from "./Faults.ts"
 import { Journal, type Violation } from "./Journal.ts"
@@ -69,9 +71,11 @@ const playNodes = (plan: Plan, journal: Journal) => {
   return Effect.provide(Effect.scoped(live({ plan, journal, unprovable })), worldOf(plan, unprovable))
 }
 
-export const runPlan = async (plan: Plan | RollupPlan): Promise<Outcome> => {
+const sides = { nodes: playNodes, rollup: playRollup, cluster: playCluster }
+
+export const runPlan = async (plan: Plan | RollupPlan | ClusterPlan): Promise<Outcome> => {
   const journal = new Journal()
-  const program = ("side" in plan ? playRollup(plan, journal) : playNodes(plan, journal)).pipe(
+  const program = sides[plan.side ?? "nodes"](plan, journal).pipe(
     Effect.provide(Logger.layer([journal.logger])),
     Effect.withTracerEnabled(false)
   )

@@ -9,6 +9,7 @@ import { availableParallelism } from "node:os"
 import { join, relative } from "node:path"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
+import { clusterPlanOf } from "./cluster/Plan.ts"
 import type { Violation } from "./Journal.ts"
 import type { Plan } from "./Plan.ts"
 import { readPlan } from "./PlanFile.ts"
@@ -27,6 +28,7 @@ const help = `npm run -s universe -- [OPTIONS]
   --seed N         Run one seed, and print its two logs and their hashes
   --scenario NAME  Run only this scenario with each seed; "all" runs every scenario
   --rollup         Play the rollup's side: validators, posters and provers
+  --cluster        Play one operator's hosts, whose dependencies fail
   --plan FILE      Run the plan in a file, and print its log
   --no-shrink      Do not reduce a failure to its fewest faults
   --workers N      Use so many processes (default: one for each core)
@@ -45,7 +47,7 @@ const readOptions = () => {
   const numbers = { seeds: text, from: text, seed: text, workers: text }
   try {
     return parseArgs({
-      options: { ...numbers, plan: text, scenario: text, rollup: flag, "no-shrink": flag, json: flag, help: flag }
+      options: { ...numbers, plan: text, scenario: text, rollup: flag, cluster: flag, "no-shrink": flag, json: flag, help: flag }
     }).values
   } catch (error) {
     return refuse((error as Error).message)
@@ -71,7 +73,10 @@ const planIn = (path: string): Plan => {
 const lanes = numberOf("workers", availableParallelism())
 
 const plansOfSeed = (seed: number): ReadonlyArray<Plan> => {
-  if (options.rollup) return options.scenario === undefined ? [rollupPlanOf(seed)] : refuse("--rollup takes no --scenario")
+  const [one, other] = ["rollup", "cluster", "scenario"].filter((name) => name in options)
+  if (other !== undefined) refuse(`--${one} takes no --${other}`)
+  if (options.rollup) return [rollupPlanOf(seed)]
+  if (options.cluster) return [clusterPlanOf(seed)]
   if (options.scenario === undefined) return plansOf(seed)
   const names = scenarioNames.filter((name) => options.scenario === "all" || options.scenario === name)
   if (names.length === 0) refuse(`there is no scenario "${options.scenario}", only ${scenarioNames.join(", ")}`)

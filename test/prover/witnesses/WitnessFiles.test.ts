@@ -179,7 +179,9 @@ describe("a host that proves", () => {
     assert.deepStrictEqual([tooLarge.retry, yield* codes], [false, ["WitnessFileTooLarge"]])
     assert.include(tooLarge.message, "`ledger.maxWitnessFile` allows 1 MiB")
     const { folder, read } = yield* host(fields, 2 ** 32)
-    assert.include((yield* Effect.flip(read(huge))).message, `cannot write ${folder}: its disk is full`)
+    yield* Effect.forkChild(read(huge))
+    yield* passUntil(Effect.map(codes, (all) => all.includes("DiskUnusable")))
+    assert.include((yield* alarms).at(-1).message, `cannot write ${folder}: its disk is full`)
   })
 
   test("deletes the folder of a killed process, and keeps that of a running one", function*() {

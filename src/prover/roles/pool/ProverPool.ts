@@ -29,6 +29,7 @@ import { Store } from "../../store/Store.ts"
 import { makeWitnessReader } from "../../witnesses/WitnessReader.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { IsPaused } from "../settler/OfficeWatch.ts"
+import { workingHosts } from "../../jobs/HostChoice.ts"
 import { HostSpeed, hostSpeeds } from "./HostSpeeds.ts"
 import { JobRequests, Worth } from "./JobRequests.ts"
 import { ProofFailure } from "./ProofFailure.ts"
@@ -122,14 +123,15 @@ export const runningProofs = ({ hosts }: JobsView): ReadonlyArray<RunningProof> 
 /** @param system the one in use. Hosts without its keys add no capacity, unless that would hide the jobs that no host can do. */
 const statusOf = (view: JobsView, system: string): PoolStatus => {
   const { counts, hosts } = view
-  const able = hosts.filter(({ can }) => can.proofSystems.includes(system))
-  const capacity = (able.length > 0 ? able : hosts).reduce((sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)), 0)
+  const working = workingHosts(hosts)
+  const able = working.filter(({ can }) => can.proofSystems.includes(system))
+  const capacity = (able.length > 0 ? able : working).reduce((sum, { can, draining }) => sum + (draining ? 0 : can.slots - (can.forUpdates ?? 0)), 0)
   const slower = slowHosts(hosts, system)
   return new PoolStatus({
     capacity,
     ...slower.length > 0 && { slower },
     hosts: hosts.map(({ can: { forUpdates = 0, slots }, draining, name }) => ({ name, slots, ...(forUpdates > 0 && { forUpdates }), draining })),
-    speeds: hostSpeeds(hosts),
+    speeds: hostSpeeds(working),
     running: runningProofs(view),
     waiting: counts.ready,
     quarantined: counts.quarantined,

@@ -7,7 +7,7 @@ import type { Alarm } from "../../../domain/Alarm.ts"
 import type { Condition } from "../../../domain/Condition.ts"
 import type { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
-import { freeWorkers } from "../../jobs/HostChoice.ts"
+import { freeWorkers, standIns } from "../../jobs/HostChoice.ts"
 import { Jobs, type JobsView } from "../../jobs/Jobs.ts"
 import { ProvingHost, type WorkerStatus } from "../../jobs/ProvingWorker.ts"
 
@@ -17,16 +17,6 @@ const failuresToAlarm = 5
 /** A cluster shows the same alarm of several hosts as one, with the facts of the first. */
 const failingIn = ({ cause, hosts }: Alarm): ReadonlyArray<string | undefined> => {
   return cause._tag === "ProverFailing" ? hosts ?? [cause.host] : []
-}
-
-/** The hosts that can do all that this one can, and have not failed in the same way. */
-const standIns = (own: string, { hosts }: JobsView, alarms: ReadonlyArray<Alarm>): number => {
-  const failing = new Set([own, ...alarms.flatMap(failingIn)])
-  const { proofSystems = [], sizes = [] } = hosts.find(({ name }) => name === own)?.can ?? {}
-  return hosts.filter(({ can, draining, name }) =>
-    !failing.has(name) && !draining && sizes.every((size) => can.sizes.includes(size)) &&
-    proofSystems.every((system) => can.proofSystems.includes(system))
-  ).length
 }
 
 export const hasWorkers = ({ hosts }: JobsView): boolean => hosts.some(({ can, draining }) => !draining && freeWorkers(can, []) > 0)
@@ -46,8 +36,9 @@ export const watchWorker = Effect.fnUntraced(function*(
   const { name: host } = yield* ProvingHost
   const seenIn = ({ failures, lastFailure: failure }: WorkerStatus): Stream.Stream<Condition | undefined> => {
     if (failures < failuresToAlarm) return Stream.succeed(undefined)
-    const others = Stream.changes(Stream.zipLatestWith(jobs.changes, alarms.changes, (view, on) => standIns(host, view, on)))
-    return Stream.map(others, (count) => ({ _tag: "ProverFailing", failures, failure, host, others: count }))
+    const count = ({ hosts }: JobsView, on: ReadonlyArray<Alarm>): number => standIns(host, hosts, on.flatMap(failingIn))
+    const others = Stream.changes(Stream.zipLatestWith(jobs.changes, alarms.changes, count))
+    return Stream.map(others, (others) => ({ _tag: "ProverFailing", failures, failure, host, others }))
   }
   yield* statuses.pipe(
     Stream.changesWith((one, other) => one.failures === other.failures),

@@ -2,7 +2,7 @@
  * What the node does, and what it earns: a panel for each section of its state.
  */
 import { shortAmount } from "../../../../domain/AmountText.ts"
-import { asFarAsKnown, auditText, hostText, knowsPhase, lacksL1 } from "../../Verdict.ts"
+import { asFarAsKnown, auditText, hostText, knowsPhase, lacksL1, lacksText } from "../../Verdict.ts"
 import { useRemaining } from "./Clock.ts"
 import { Ether } from "./Ether.tsx"
 import { chain, earnings, node, peers, price, scene, settling, type State, unit, work } from "./Connection.ts"
@@ -281,9 +281,10 @@ export const RolesPanel = () => {
         <ul aria-label="Hosts">
           {now.hosts.map((host) => (
             <li key={host.name}>
-              <span aria-hidden="true">{marks[host.goneSince === null ? "running" : "stopped"]}</span> {host.name} <span class="note">{hostText(host)}</span>
+              <span aria-hidden="true">{marks[host.goneSince !== null ? "stopped" : host.lacks ? "waiting" : "running"]}</span> {host.name} <span class="note">{hostText(host)}</span>
               {" "}
               {host.goneSince !== null && <b>gone since {clockTime(host.goneSince)}</b>}
+              {host.goneSince === null && host.lacks && <b>{lacksText(host.lacks)}</b>}
             </li>
           ))}
         </ul>

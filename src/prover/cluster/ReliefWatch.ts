@@ -1,0 +1,71 @@
+/**
+ * Applies `Relief.ts` on a control host. While any host lacks a dependency, this one tries it too, and takes the roles
+ * that would gain by that. A failed probe is an alarm, so a faulty host stays marked after its roles have left.
+ */
+import { Array, Effect, Option, Schedule } from "effect"
+import type { Sharding } from "effect/cluster"
+import type { Alarm } from "../../domain/Alarm.ts"
+import { Dependency } from "../../domain/conditions/Dependencies.ts"
+import { activeAlarms, Alarms } from "../../platform/telemetry/Alarms.ts"
+import { uptime } from "../../platform/time/Uptime.ts"
+import { type RoleName, roleNames } from "../rpc/RoleTransport.ts"
+import { RoleLeases } from "../store/RoleLeases.ts"
+import { ControlHost, takeOver } from "./ControlRoles.ts"
+import { Doubts } from "./Doubts.ts"
+import type { Probes } from "./Probes.ts"
+import { type Dependencies, gainOfMove, guardsOf, lacksOf, type Standing, suspectsIn } from "./Relief.ts"
+
+const interval = "15 seconds"
+
+/** The looks in a row at which a move must gain. A common outage reaches and leaves the hosts at different times. */
+const looksToMove = 3
+
+const standingOf = (host: string, alarms: ReadonlyArray<Alarm>): Standing => ({
+  lacks: lacksOf(host, alarms),
+  guards: guardsOf(host, alarms)
+})
+
+/** Runs for ever. */
+export const watchForRelief = Effect.fnUntraced(function*(
+  probes: Probes
+): Effect.fn.Return<void, never, Alarms | ControlHost | RoleLeases | Sharding.Sharding> {
+  const alarms = yield* Alarms
+  const leases = yield* RoleLeases
+  const { name } = yield* ControlHost
+  const doubts = new Doubts()
+  const gainingLooks = new Map<RoleName, number>()
+  let failed: Dependencies = []
+
+  const fails = Effect.fnUntraced(function*(dependency: Dependency, lacks: Dependencies) {
+    const found = yield* probes[dependency] ?? Effect.undefined
+    const after = lacks.includes(dependency) ? 0 : undefined
+    yield* alarms.observe(`the probe of ${dependency}`, found, { after, isSample: true })
+    return found !== undefined
+  })
+
+  const consider = Effect.fnUntraced(function*(role: RoleName, active: ReadonlyArray<Alarm>, own: Standing) {
+    const holder = Option.getOrUndefined(yield* leases.holder(role))?.host ?? name
+    const gain = holder === name ? [] : gainOfMove(role, standingOf(holder, active), own)
+    const looks = gain.length === 0 ? 0 : (gainingLooks.get(role) ?? 0) + 1
+    gainingLooks.set(role, looks % looksToMove)
+    if (looks < looksToMove) return
+    yield* takeOver(role, `the host ${holder} cannot use ${gain.join(" and ")}`)
+    for (const dependency of gain) doubts.tookOver(dependency, yield* uptime)
+  })
+
+  const look = Effect.gen(function*() {
+    const active = yield* activeAlarms
+    const { guards, lacks } = standingOf(name, active)
+    const suspects = Array.union(suspectsIn(active), failed)
+    failed = yield* Effect.filter(suspects, (dependency) => fails(dependency, lacks), { concurrency: "unbounded" })
+    const now = yield* uptime
+    for (const each of Dependency.literals) {
+      doubts.saw(each, { hasAlarm: lacks.includes(each), hasFailed: failed.includes(each) }, now)
+    }
+    if (suspects.length === 0) return gainingLooks.clear()
+    const doubted = Dependency.literals.filter((each) => doubts.doubts(each, now))
+    for (const role of roleNames) yield* consider(role, active, { guards, lacks: [...lacks, ...failed, ...doubted] })
+  })
+
+  yield* Effect.repeat(look, Schedule.spaced(interval))
+})

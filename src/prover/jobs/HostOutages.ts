@@ -1,0 +1,95 @@
+/**
+ * Tells the other hosts what this worker lacks, and frees the jobs that wait for it (ND-4).
+ *
+ * A job waits for its witness file for as long as the ledger or the disk is away. That is right on a single node. In a
+ * cluster, the job must leave once the wait is an alarm, if another host has no such alarm. The download goes on
+ * without the job. Otherwise this host would look sound at once, and get the job back.
+ *
+ * Example: A waits 30 seconds for the file of block 7, and B takes the job. If B waits too, the job stays with B, and
+ * nothing counts against it. A takes other blocks again when its download succeeds.
+ */
+import { Array, Deferred, Effect, Exit, Fiber, FiberHandle, Option, Schema, Scope, Stream } from "effect"
+import { type Condition, explainCondition } from "../../domain/Condition.ts"
+import { type Dependency, outageIn } from "../../domain/conditions/Dependencies.ts"
+import { OnLastingFailure } from "../../platform/telemetry/Retry.ts"
+import { type FetchWitnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
+import { standsAside } from "./HostChoice.ts"
+import type { Jobs, JobSpec } from "./Jobs.ts"
+
+/** The job waits for something that another host has. */
+export class JobHandedOver extends Schema.TaggedError<JobHandedOver>()("JobHandedOver", { reason: Schema.String }) {}
+
+/** For how long a download outlasts its job. The ledger may then prune the file, so only a new job can show more. */
+const downloadLingers = "4 minutes"
+
+/** For how long a refusal of the proving service holds. Only an order can show that the service is back. */
+const refusalHolds = "4 minutes"
+
+interface Parts {
+  readonly name: string
+  readonly jobs: Jobs["Service"]
+  /** Is called before any job leaves. */
+  readonly announce: (lacks: ReadonlyArray<Dependency>) => Effect.Effect<void>
+}
+
+export interface HostOutages {
+  /** Runs a job's work, and ends it if it waits for its witness file while another host can do the job. */
+  readonly guard: <A, E>(spec: JobSpec, work: Effect.Effect<A, E>) => Effect.Effect<A, E | JobHandedOver>
+  /** Notes whether the proving service has refused this host's orders for long enough to raise an alarm. */
+  readonly hearOfService: (isDown: boolean) => Effect.Effect<void>
+}
+
+export const makeHostOutages = Effect.fnUntraced(function*(
+  { announce, jobs, name }: Parts
+): Effect.fn.Return<HostOutages, never, Scope.Scope> {
+  const workerScope = yield* Effect.scope
+  const serviceExpiry = yield* FiberHandle.make<void>()
+  const byWaiter = new Map<object, Dependency>()
+  const lacks = (): ReadonlyArray<Dependency> => Array.dedupe(byWaiter.values()).sort()
+
+  const note = (waiter: object, dependency: Dependency | undefined): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      const before = lacks().join()
+      if (dependency === undefined) byWaiter.delete(waiter)
+      else byWaiter.set(waiter, dependency)
+      return lacks().join() === before ? Effect.void : announce(lacks())
+    })
+
+  const hasStandIn = Effect.fnUntraced(function*(spec: JobSpec) {
+    const hosts = Option.getOrUndefined(yield* Stream.runHead(jobs.changes))?.hosts ?? []
+    return standsAside({ lacks: lacks() }, hosts.filter((host) => host.name !== name), spec)
+  })
+
+  const fetchFor = (spec: JobSpec, leave: Deferred.Deferred<never, JobHandedOver>) => (fetch: FetchWitnessFile): FetchWitnessFile =>
+    Effect.fnUntraced(function*(header, file) {
+      const scope = yield* Scope.fork(workerScope)
+      const close = Scope.close(scope, Exit.void)
+      const hear = Effect.fnUntraced(function*(condition: Condition) {
+        yield* note(scope, outageIn(condition))
+        if (!(yield* hasStandIn(spec))) return
+        yield* Deferred.fail(leave, new JobHandedOver({ reason: explainCondition(condition) }))
+      })
+      const download = yield* fetch(header, file).pipe(
+        Effect.provideService(OnLastingFailure, (condition) => Deferred.isDoneUnsafe(leave) ? Effect.void : hear(condition)),
+        Scope.provide(scope),
+        Effect.ensuring(Effect.forkIn(note(scope, undefined), workerScope)),
+        Effect.forkIn(scope)
+      )
+      const jobHasEnded = Effect.andThen(Effect.ignore(jobs.outcome(spec.id)), Effect.sleep(downloadLingers))
+      const linger = Effect.andThen(Effect.raceFirst(Fiber.await(download), jobHasEnded), close)
+      yield* Effect.addFinalizer(() => Deferred.isDoneUnsafe(leave) ? Effect.forkIn(linger, workerScope) : close)
+      return yield* Effect.interruptible(Fiber.join(download))
+    }, Effect.uninterruptible)
+
+  return {
+    guard: (spec, work) =>
+      Effect.flatMap(Deferred.make<never, JobHandedOver>(), (leave) =>
+        Effect.raceFirst(Effect.updateService(work, WitnessFiles, fetchFor(spec, leave)), Deferred.await(leave))),
+    hearOfService: Effect.fnUntraced(function*(isDown) {
+      const end = note(serviceExpiry, undefined)
+      if (!isDown) return yield* end
+      yield* FiberHandle.run(serviceExpiry, Effect.delay(end, refusalHolds))
+      yield* note(serviceExpiry, "the proving service")
+    })
+  }
+})
