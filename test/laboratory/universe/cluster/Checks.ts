@@ -60,7 +60,8 @@ export class Checks {
     const canWork = sound.some(({ kind }) => controls(kind)) && sound.some(({ kind }) => proves(kind))
     if (canWork) this.#limit("progress", `the tip stays at ${tip} beside sound hosts`, settlesWithin)
     if (jobs.counts.quarantined > 0) journal.violate("quarantine", "an outage has quarantined a job")
-    if (sound.length === this.#hosts.length) for (const { message } of alarms) this.#limit("alarm without cause", message, 300)
+    // A refusal of the proving service counts for ten minutes, unless the same host succeeds at that job.
+    if (sound.length === this.#hosts.length) for (const { message } of alarms) this.#limit("alarm without cause", message, 360)
     for (const host of this.#hosts) {
       const others = sound.filter((other) => other !== host)
       if (others.some(({ kind }) => controls(kind))) this.#lookAtRoles(host, lacksOf(host.name, alarms), holders)

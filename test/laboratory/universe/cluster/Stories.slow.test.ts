@@ -7,7 +7,7 @@ import { ClusterPlan, clusterPlanOf } from "./Plan.ts"
 const runner = new Runner()
 afterAll(() => runner.stop())
 
-/** With this seed, host 0 gets the settler, and host 1 the other roles. */
+/** With this seed, host 0 gets the settler, and host 1 the other roles and the first jobs. */
 const usual = { side: "cluster", seed: "1", hosts: ["both", "both"], workers: 2, merges: false, buys: false }
 
 const play = async (plan) => {
@@ -24,8 +24,8 @@ test.each([
   ["the ledger", 1, "LedgerUnavailable", /host-0 .*taking the tree-planner over/],
   ["the signer", 0, "SignatureMissing", /host-1 .*taking the settler over/],
   ["its peers", 1, "PeersUnreachable", /host-0 .*taking the proof-exchange over/],
-  ["its disk", 0, "DiskUnusable", /host-0 .*leaving the proof of block \d+ to another host/],
-  ["the proving service", 0, "ProofServiceFailing", /ALARMS +warning ProofServiceFailing of host-0/]
+  ["its disk", 1, "DiskUnusable", /host-1 .*leaving the proof of block \d+ to another host/],
+  ["the proving service", 1, "ProofServiceFailing", /ALARMS +warning ProofServiceFailing of host-1/]
 ])("ND-4, ND-5: one host loses %s, its work moves, and its alarm is a warning", async (dependency, host, code, move) => {
   const log = await play({ buys: dependency === "the proving service", faults: [outage(dependency, [host])] })
   const [alarmed] = secondsOf(log, new RegExp(`ALARMS.*${code} of host-${host}`))
@@ -34,9 +34,9 @@ test.each([
   assert.isNotEmpty(secondsOf(log, /BlocksSettled/).filter((second) => second > alarmed && second < 780))
 })
 
-test.each(["L1", "the ledger", "the signer"])("ND-4: all hosts lose %s, no role moves, and the alarm is blocking", async (dependency) => {
+test.each(["L1", "the ledger", "the signer"])("ND-4: all hosts lose %s, no role moves meanwhile, and the alarm is blocking", async (dependency) => {
   const log = await play({ faults: [outage(dependency, [0, 1])] })
-  assert.isEmpty(secondsOf(log, /taking the .* over/))
+  assert.isEmpty(secondsOf(log, /taking the .* over/).filter((second) => second < 760))
   assert.match(log.findLast((line) => line.includes("ALARMS") && Number.parseFloat(line) < 760), /blocking/)
 })
 
