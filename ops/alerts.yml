@@ -123,7 +123,15 @@ groups:
           description: "Check this host's memory and disk, its proving keys, and the external prover if it has one. A ledger that serves wrong witnesses can have the same effect. The host keeps trying, and `lignum jobs list` shows at which block. If other provers fail at the same block, for example because it is too large, send this message to the rollup's team. It must follow \"A batch that cannot be proven\" in docs/rollup/recovery.md. Runbook: docs/prover/troubleshooting.md#a-proof-keeps-failing"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProofServiceFailing
-        expr: "lignum_condition{code=\"ProofServiceFailing\"} == 1"
+        expr: "lignum_condition{code=\"ProofServiceFailing\",severity=\"warning\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The service from which the node buys its proofs fails at all of them, or at some: it is down, refuses, gets no bids, or the balance there is empty."
+          description: "Fix what the reason names, or ask the service. The node tries again every minute, and buys no proof twice. To end a pause after lost orders, run `lignum jobs retry --all`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProofServiceFailing
+        expr: "lignum_condition{code=\"ProofServiceFailing\",severity=\"blocking\"} == 1"
         labels:
           severity: blocking
         annotations:
@@ -211,7 +219,15 @@ groups:
           description: "Check that `lignum status` shows peers. The node tries again by itself after at most 16 of the leader's runs."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLedgerUnavailable
-        expr: "lignum_condition{code=\"LedgerUnavailable\"} == 1"
+        expr: "lignum_condition{code=\"LedgerUnavailable\",severity=\"warning\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The ledger does not answer, gives invalid answers, or lacks a block that L1 has a checkpoint of. The node proves and settles the blocks that it has."
+          description: "Check that the rollup's validators or its sequencer answer at `ledger.url`. If the address has changed, get the new `join.json`. If its answers are invalid, `lignum check ledger URL` shows why. The node goes on by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumLedgerUnavailable
+        expr: "lignum_condition{code=\"LedgerUnavailable\",severity=\"blocking\"} == 1"
         labels:
           severity: blocking
         annotations:
@@ -250,6 +266,22 @@ groups:
           summary: "The ledger sent a witness file with another size or hash than the witness names. The node refuses the file, and the job's attempt fails."
           description: "Tell the rollup's team, and check any proxy in front of the ledger. The node goes on by itself once the file is right."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumDiskUnusable
+        expr: "lignum_condition{code=\"DiskUnusable\",severity=\"warning\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A host cannot store the witness file of a block, usually because its disk is full. That block's job waits."
+          description: "Free some space, or repair the disk. The node goes on by itself. Runbook: docs/prover/troubleshooting.md#the-disk-is-full"
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumDiskUnusable
+        expr: "lignum_condition{code=\"DiskUnusable\",severity=\"blocking\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A host cannot store the witness file of a block, usually because its disk is full. That block's job waits."
+          description: "Free some space, or repair the disk. The node goes on by itself. Runbook: docs/prover/troubleshooting.md#the-disk-is-full"
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDatabaseUnavailable
         expr: "lignum_condition{code=\"DatabaseUnavailable\"} == 1"
         labels:
@@ -267,7 +299,15 @@ groups:
           description: "If hosts of several versions use the database, bring all to the newest. Else check its disk. What the row held is made or fetched again where it is needed."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL1Unavailable
-        expr: "lignum_condition{code=\"L1Unavailable\"} == 1"
+        expr: "lignum_condition{code=\"L1Unavailable\",severity=\"warning\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds (ten minutes on a development chain without steady blocks). The node proves the blocks that it knows, and settles nothing."
+          description: "Check the L1 provider and its limits, or configure another one. The node keeps asking."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumL1Unavailable
+        expr: "lignum_condition{code=\"L1Unavailable\",severity=\"blocking\"} == 1"
         labels:
           severity: blocking
         annotations:
@@ -443,7 +483,15 @@ groups:
           description: "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together, because an update's proof must reach up to a checkpoint."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSignatureMissing
-        expr: "lignum_condition{code=\"SignatureMissing\"} == 1"
+        expr: "lignum_condition{code=\"SignatureMissing\",severity=\"warning\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The remote signer gives no signature. The node keeps proving, and sends nothing new."
+          description: "Check that the remote signer in `l1.signer` runs, has the account's key, and is set to L1's chain id. The node keeps asking."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSignatureMissing
+        expr: "lignum_condition{code=\"SignatureMissing\",severity=\"blocking\"} == 1"
         labels:
           severity: blocking
         annotations:

@@ -35,6 +35,7 @@ const benchMinutes: Readonly<Record<string, number>> = {
   hints: 15,
   jobs: 15,
   failover: 15,
+  hosts: 5,
   scaling: 15
 }
 

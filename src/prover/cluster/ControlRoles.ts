@@ -58,8 +58,7 @@ const move = Effect.fnUntraced(function*(role: string, place: number, to: "here"
  * Hands a role over to another host. If this host has all shards, for instance as the only host, nothing happens, and the next failure
  * tries again.
  */
-const handOver = (role: string, place: number) =>
-  move(role, place, "away", `handing the ${role} over to another host, because it keeps failing here`)
+const handOver = (role: string, place: number) => move(role, place, "away", `handing the ${role} over to another host, because it keeps failing here`)
 
 /** Moves a role to this host. */
 export const takeOver = Effect.fnUntraced(function*(role: string, reason: string) {

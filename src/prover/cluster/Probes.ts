@@ -18,8 +18,7 @@ export type Probes = Readonly<Partial<Record<Dependency, Probe | undefined>>>
 
 const answerWithin = "1 minute"
 
-const orSilent = (silence: Condition) => (probe: Probe): Probe =>
-  Effect.timeoutOrElse(probe, { duration: answerWithin, orElse: () => Effect.succeed(silence) })
+const orSilent = (silence: Condition) => (probe: Probe): Probe => Effect.timeoutOrElse(probe, { duration: answerWithin, orElse: () => Effect.succeed(silence) })
 
 /** Providers often refuse only one kind of request. */
 const l1Probe = (l1: L1["Service"]): Probe =>

@@ -74,7 +74,9 @@ const claim = (database: Database["Service"], { can, most, only, session, within
   // A session that has expired gets no more jobs, and cannot expire while it gets one.
   const alive = sql`(SELECT 1 FROM job_hosts WHERE session = ${session} ${sql.literal(shared ? "FOR KEY SHARE" : "")})`
   const ready = sql`SELECT seq FROM jobs WHERE state = 'ready' AND ${alive} = 1 AND ${sql.in("proof_system", can.proofSystems)} AND ${sql.in("size", can.sizes)}
-    AND ${sql.literal(fitting(within))} AND cores <= ${can.cores} AND memory <= ${can.memory} ${only ? sql`AND ${sql.in("seq", only)}` : sql.literal("")} ORDER BY priority DESC, seq LIMIT ${most}`
+    AND ${sql.literal(fitting(within))} AND cores <= ${can.cores} AND memory <= ${can.memory} ${
+      only ? sql`AND ${sql.in("seq", only)}` : sql.literal("")
+    } ORDER BY priority DESC, seq LIMIT ${most}`
   // An array is evaluated once. For a table, the query plan might do so for every row.
   const chosen = shared ? sql`seq = ANY(ARRAY(${ready} FOR UPDATE SKIP LOCKED))` : sql`seq IN (${ready})`
   return sql<ClaimedRow>`UPDATE jobs SET state = 'running', session = ${session},

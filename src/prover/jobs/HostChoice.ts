@@ -62,11 +62,9 @@ type Peer = Pick<HostView, "can" | "draining">
 const proves = ({ can, draining }: Peer): boolean => !draining && freeWorkers(can, []) > 0
 
 /** Only a block has a witness file. */
-const needs = ({ kind }: Pick<JobSpec, "kind">, dependency: string): boolean =>
-  kind === "block" || dependency === "the proving service" satisfies Dependency
+const needs = ({ kind }: Pick<JobSpec, "kind">, dependency: string): boolean => kind === "block" || dependency === "the proving service" satisfies Dependency
 
-const isHeldUp = ({ lacks = [] }: Pick<Capabilities, "lacks">, job: Pick<JobSpec, "kind">): boolean =>
-  lacks.some((dependency) => needs(job, dependency))
+const isHeldUp = ({ lacks = [] }: Pick<Capabilities, "lacks">, job: Pick<JobSpec, "kind">): boolean => lacks.some((dependency) => needs(job, dependency))
 
 /** Whether a host leaves a job to the others, because it lacks something for it. If they all do, it takes the job. */
 export const standsAside = (

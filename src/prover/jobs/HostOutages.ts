@@ -83,8 +83,10 @@ export const makeHostOutages = Effect.fnUntraced(function*(
 
   return {
     guard: (spec, work) =>
-      Effect.flatMap(Deferred.make<never, JobHandedOver>(), (leave) =>
-        Effect.raceFirst(Effect.updateService(work, WitnessFiles, fetchFor(spec, leave)), Deferred.await(leave))),
+      Effect.flatMap(
+        Deferred.make<never, JobHandedOver>(),
+        (leave) => Effect.raceFirst(Effect.updateService(work, WitnessFiles, fetchFor(spec, leave)), Deferred.await(leave))
+      ),
     hearOfService: Effect.fnUntraced(function*(isDown) {
       const end = note(serviceExpiry, undefined)
       if (!isDown) return yield* end

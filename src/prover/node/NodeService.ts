@@ -114,7 +114,8 @@ export class NodeService extends Context.Service<NodeService, RoleShape<typeof N
       changes: () =>
         Stream.map(
           Stream.zipLatest(Stream.zipLatest(changes, alarms.changes), hosts ?? Stream.succeed(undefined)),
-          ([[roles, on], hosts]) => new NodeView({ account, chainId: Number(chainId), version, startedAt, roles, alarms: on, ...hosts && { hosts: withLacks(hosts, on) } })
+          ([[roles, on], hosts]) =>
+            new NodeView({ account, chainId: Number(chainId), version, startedAt, roles, alarms: on, ...hosts && { hosts: withLacks(hosts, on) } })
         ),
       record: () =>
         Effect.gen(function*() {

@@ -97,16 +97,18 @@ export const fetchOnce = Effect.fnUntraced(function*(options: DownloadOptions) {
 })
 
 /** Repeats a download while the ledger or the disk is away, because an outage must not count against the job (ND-4). */
-export const despiteOutages = (file: string) => <A, R>(
-  download: Effect.Effect<A, DownloadError | ProvingFailed, R>
-): Effect.Effect<A, DownloadError | ProvingFailed, R> => {
-  const asking = askingLedger(file)
-  const outageIn = (error: DownloadError | ProvingFailed): Condition | undefined => {
-    if (error._tag === "WriteFailed") return { _tag: "DiskUnusable", reason: error.message }
-    return error._tag === "LedgerUnavailable" ? asking.alarm?.(error) : undefined
+export const despiteOutages =
+  (file: string) =>
+  <A, R>(
+    download: Effect.Effect<A, DownloadError | ProvingFailed, R>
+  ): Effect.Effect<A, DownloadError | ProvingFailed, R> => {
+    const asking = askingLedger(file)
+    const outageIn = (error: DownloadError | ProvingFailed): Condition | undefined => {
+      if (error._tag === "WriteFailed") return { _tag: "DiskUnusable", reason: error.message }
+      return error._tag === "LedgerUnavailable" ? asking.alarm?.(error) : undefined
+    }
+    return retry(download, { ...asking, pause: downloadAgain, while: (error) => outageIn(error) !== undefined, alarm: outageIn })
   }
-  return retry(download, { ...asking, pause: downloadAgain, while: (error) => outageIn(error) !== undefined, alarm: outageIn })
-}
 
 /** For a node: waits out outages, and raises alarms. */
 export const fetchPatiently = Effect.fnUntraced(function*(options: DownloadOptions) {

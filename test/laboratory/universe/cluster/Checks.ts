@@ -61,7 +61,7 @@ export class Checks {
     if (canWork) this.#limit("progress", `the tip stays at ${tip} beside sound hosts`, settlesWithin)
     if (jobs.counts.quarantined > 0) journal.violate("quarantine", "an outage has quarantined a job")
     // A refusal of the proving service counts for ten minutes, unless the same host succeeds at that job.
-    if (sound.length === this.#hosts.length) for (const { message } of alarms) this.#limit("alarm without cause", message, 360)
+    if (sound.length === this.#hosts.length) { for (const { message } of alarms) this.#limit("alarm without cause", message, 360) }
     for (const host of this.#hosts) {
       const others = sound.filter((other) => other !== host)
       if (others.some(({ kind }) => controls(kind))) this.#lookAtRoles(host, lacksOf(host.name, alarms), holders)

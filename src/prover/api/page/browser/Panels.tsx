@@ -281,9 +281,8 @@ export const RolesPanel = () => {
         <ul aria-label="Hosts">
           {now.hosts.map((host) => (
             <li key={host.name}>
-              <span aria-hidden="true">{marks[host.goneSince !== null ? "stopped" : host.lacks ? "waiting" : "running"]}</span> {host.name} <span class="note">{hostText(host)}</span>
-              {" "}
-              {host.goneSince !== null && <b>gone since {clockTime(host.goneSince)}</b>}
+              <span aria-hidden="true">{marks[host.goneSince !== null ? "stopped" : host.lacks ? "waiting" : "running"]}</span> {host.name}{" "}
+              <span class="note">{hostText(host)}</span> {host.goneSince !== null && <b>gone since {clockTime(host.goneSince)}</b>}
               {host.goneSince === null && host.lacks && <b>{lacksText(host.lacks)}</b>}
             </li>
           ))}
