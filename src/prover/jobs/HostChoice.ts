@@ -9,7 +9,7 @@
  */
 import type { Dependency } from "../../domain/conditions/Dependencies.ts"
 import type { Capabilities, HostView, JobSpec } from "./Jobs.ts"
-import { classOf, isMuchLonger, timesOf } from "./JobTimes.ts"
+import { blockTimeOf, classOf, isMuchLonger, timesOf } from "./JobTimes.ts"
 
 /** A job that is ready or running. */
 export interface OpenJob extends Pick<JobSpec, "kind" | "priority" | "requires" | "size"> {
@@ -114,7 +114,7 @@ const takesOver = ({ can, idleFor }: FreeHost, holder: Capabilities, job: OpenJo
   // An equal that is late has met a hard block. To begin again would only lose its work.
   if (job.troubles >= mostTroubles || (both !== undefined && !isMuchLonger(...both))) return false
   const timed = can.times?.[classOf(job)]
-  const own = timed ?? Math.max(0, ...Object.values(can.times ?? {}))
+  const own = timed ?? blockTimeOf(can)
   if (own === 0) return false
   const holdsUp = job.age > mostPatience * own
   const isWanted = holdsUp || job.priority > 0 || idleFor >= idlePart * own

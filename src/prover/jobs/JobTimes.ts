@@ -28,6 +28,10 @@ export const timesOf = ({ times = {} }: Timed, other: Timed, jobClass: string): 
   return shared === undefined ? undefined : [times[shared]!, other.times![shared]!]
 }
 
+/** A host's longest time for a block, or 0. Other jobs may take a hundredth of that, so they are no yardstick. */
+export const blockTimeOf = ({ times = {} }: Timed): number =>
+  Math.max(0, ...Object.entries(times).flatMap(([jobClass, time]) => jobClass.startsWith("block ") ? [time] : []))
+
 /** The shortest time of some hosts for a class. Infinity if none has one. */
 export const fastestFor = (jobClass: string, hosts: ReadonlyArray<Timed>): number => Math.min(...hosts.map(({ times }) => times?.[jobClass] ?? Infinity))
 

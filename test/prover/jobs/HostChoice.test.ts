@@ -3,7 +3,7 @@ import { chooseJobs, freeWorkers, mustChoose } from "../../../src/prover/jobs/Ho
 import { classOf, JobTimer } from "../../../src/prover/jobs/JobTimes.ts"
 import { can, spec } from "./conformance.ts"
 
-const block = classOf(spec("any"))
+const block = classOf({ ...spec("any"), kind: "block" })
 const host = (session, seconds, more = {}) => ({
   session,
   draining: false,
@@ -13,7 +13,7 @@ const host = (session, seconds, more = {}) => ({
 })
 const [rig, farm, cpu, newcomer] = [host("rig", 16), host("farm", 128), host("cpu", 8_000), host("new", undefined)]
 
-const ready = (id, more = {}) => ({ ...spec(id), holder: undefined, age: 0, troubles: 0, ...more })
+const ready = (id, more = {}) => ({ ...spec(id), kind: "block", holder: undefined, age: 0, troubles: 0, ...more })
 const heldBy = ({ session }, seconds, more = {}) => ready(`held by ${session}`, { holder: session, age: 1_000 * seconds, ...more })
 
 const chosen = (me, others, jobs, idleFor = 0) => chooseJobs({ can: me.can, free: 8, idleFor }, others, jobs).map(({ id }) => id)
@@ -51,6 +51,11 @@ describe("ND-4: a fast host", () => {
   it("takes over before newer jobs from a host that would hold up the chain for long", () => {
     expect(chosen(rig, [cpu], [heldBy(cpu, 161), ready("2")])).toEqual(["held by cpu", "2"])
     expect(chosen(rig, [newcomer], [heldBy(newcomer, 161), ready("2")])).toEqual(["held by new", "2"])
+  })
+
+  it("takes no block from a newcomer because its own only job, an ancestry, was quick", () => {
+    const quick = { can: { ...newcomer.can, times: { [classOf({ ...spec("any"), kind: "ancestry" })]: 1_000 } } }
+    expect(chosen(quick, [newcomer], [heldBy(newcomer, 70)])).toEqual([])
   })
 
   it("takes over a kind of job that it has never done", () => {
