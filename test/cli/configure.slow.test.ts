@@ -119,6 +119,8 @@ it.live("`deploy` shows the advised bond first, and `check deployment` warns of 
     const edit = (changes) => writeFileSync(at("rollup.json"), JSON.stringify({ ...its.json("rollup.json"), ...changes }))
     copyFileSync(at("a.key"), at("0.key"))
     yield* Effect.promise(async () => {
+      edit({ market: { ...json.market, leadTime: `${parseInt(json.market.signalIdle) - 2} minutes` } })
+      expect(await its.ok(its.proposing("upgrade"))).toMatch(/WARN .*two bonds can vote the price up. Write `market.leadTime`/)
       edit({ market: { ...json.market, fork: "Amsterdam" } })
       expect(await its.ok(its.checking())).toContain("`market.fork` is Amsterdam, but the active contracts refund only")
       const [, bonusCap, bonusRamp] = /unsafe age bonus.*bonusCap` "(.+?)" and `bonusRamp` "(.+?)"/.exec(await its.ok(its.proposing("upgrade")))

@@ -52,3 +52,14 @@ export const fittingHeadStart = (parameters: ProtocolParameters, provers: number
   const room = 1_000 * rulesOf(parameters).signalIdle - reservedTime(parameters)
   return room / (Math.max(starts, startsOfLast(provers)) + 1)
 }
+
+/**
+ * Whether rivals settle a held run in time once they have shortened their head starts. That is all that an upgrade can
+ * aim at, because it cannot change `signalIdle`.
+ *
+ * @param encodeTime of the proof for L1
+ */
+export const fitsTakeover = (parameters: ProtocolParameters, encodeTime: number): boolean => {
+  const shortest = leastHeadStart(parameters, undefined, false) + encodeTime
+  return shortest <= fittingHeadStart(parameters, plannedProvers, 0)
+}

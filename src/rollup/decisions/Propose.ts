@@ -25,6 +25,7 @@ import { type CreatedContract, sourcesOf, writeExplorerFiles } from "../deploy/E
 import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/Rehearsal.ts"
 import { refuseOtherLedger, scheduleWarnings } from "../deploy/SourceTerms.ts"
+import { heldRunWarnings } from "../forecast/VoteTime.ts"
 import { withSuccessorRefunds } from "./SuccessorRefunds.ts"
 import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
@@ -141,7 +142,9 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   yield* checkSurcharges(deployment, rollup, changes)
   const terms = termsAt(firstRulesOf(join), changes, Infinity)
   const unsafe = join.source === undefined ? [] : upgradeWarnings(rollup.file.parameters, terms)
-  for (const warning of [...leadWarnings(rollup.file, rollup.speed.encodeTime), ...unsafe]) yield* Effect.logWarning(warning)
+  const { file, speed: { encodeTime } } = rollup
+  const ofLedRuns = [...leadWarnings(file, encodeTime), ...heldRunWarnings(file, encodeTime)]
+  for (const warning of [...ofLedRuns, ...unsafe]) yield* Effect.logWarning(warning)
   return rollup
 })
 

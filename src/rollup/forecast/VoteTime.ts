@@ -6,7 +6,7 @@ import { Duration } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { longestHold } from "../../domain/settling/RaiseHold.ts"
-import { takeoverTime } from "../../domain/settling/Takeover.ts"
+import { fitsTakeover, takeoverTime } from "../../domain/settling/Takeover.ts"
 import { assumedSpeed } from "../../domain/source/Sizing.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
@@ -62,6 +62,28 @@ export function* idleWarnings(
       "or make the proof for L1 faster"
   yield `price flags count after ${spanText(1_000 * signalIdle)}, but rivals may need ${spanText(needed)} to settle ` +
     `a run that its leader holds back. So an operator with two bonds can vote the price up. ${cure}`
+}
+
+/** In whole minutes. A lead time must be longer than a run takes to complete, so there may be none. */
+const longestLead = (terms: RollupTerms, encodeTime: number): number | undefined => {
+  const { signalIdle, updateInterval } = rulesOf(terms.parameters)
+  for (let minutes = Math.floor(signalIdle / 60); 60 * minutes > updateInterval; minutes--) {
+    const { parameters } = withChangedRules(terms, { leadTime: 60 * minutes })
+    if (fitsTakeover(parameters, encodeTime)) return minutes
+  }
+  return undefined
+}
+
+/** An upgrade can introduce led runs, lengthen their lead time, or bring a slower proof, but keeps `signalIdle`. */
+export function* heldRunWarnings(terms: RollupTerms, encodeTime: number = assumedSpeed.encodeTime): Generator<string> {
+  const { leadTime, signalIdle } = rulesOf(terms.parameters)
+  if (!leadTime || signalIdle === 0 || fitsTakeover(terms.parameters, encodeTime)) return
+  const minutes = longestLead(terms, encodeTime)
+  const cure = minutes === undefined
+    ? "No lead time prevents that, so only the price ceiling protects you: see docs/rollup/terms.md"
+    : `Write \`market.leadTime\` "${minutes} minutes" into rollup.json, and propose the upgrade again`
+  yield `price flags count after ${spanText(1_000 * signalIdle)}, which may be before rivals can settle a run that its ` +
+    `leader holds back. So an operator with two bonds can vote the price up. ${cure}`
 }
 
 /**

@@ -3,7 +3,8 @@ import { expect, it } from "vitest"
 import { configured } from "../../../bench/market/configured.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
-import { idleWarnings, proposeIdle, voteFacts, withIdle } from "../../../src/rollup/forecast/VoteTime.ts"
+import { withChangedRules } from "../../../src/rollup/config/MarketTerms.ts"
+import { heldRunWarnings, idleWarnings, proposeIdle, voteFacts, withIdle } from "../../../src/rollup/forecast/VoteTime.ts"
 
 const withoutIdle = (ledRuns) => {
   const setting = configured(usualSetting(1), ledRuns)
@@ -28,6 +29,21 @@ it("a very slow proof gets a warning, and no value that would stop honest votes"
   const proposed = proposeIdle(led.parameters, 600_000)
   expect(Duration.toMinutes(proposed)).toBe(90)
   expect(warningOf(withIdle(led, proposed), 600)).toContain("make the proof for L1 faster")
+})
+
+const upgradeWarningOf = (terms, seconds = 60) => [...heldRunWarnings(terms, 1_000 * seconds)].join()
+
+it("an upgrade that keeps the default signalIdle names the lead time that suffices", () => {
+  expect(upgradeWarningOf(led)).toContain("`market.leadTime` \"17 minutes\"")
+  expect([18, 17].map((minutes) => upgradeWarningOf(withChangedRules(led, { leadTime: 60 * minutes })) === "")).toEqual([false, true])
+  expect(upgradeWarningOf(open)).toBe("")
+})
+
+it("an upgrade warns if it brings led runs or a slower proof that signalIdle was not made for", () => {
+  const derived = withIdle(led, proposeIdle(led.parameters))
+  expect(upgradeWarningOf(derived)).toBe("")
+  expect(upgradeWarningOf(derived, 150)).toContain("`market.leadTime` \"20 minutes\"")
+  expect(upgradeWarningOf(withChangedRules(open, { leadTime: 49 * 60 }))).toContain("only the price ceiling protects you")
 })
 
 it.each([[41, "up to 1 h 49 min"], [91, "needs the team"]])("with %i minutes, a rise in cost: %s", (minutes, text) => {
