@@ -14,7 +14,7 @@ import { type Dependency, outageIn } from "../../domain/conditions/Dependencies.
 import { OnLastingFailure } from "../../platform/telemetry/Retry.ts"
 import { type FetchWitnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
 import { standsAside } from "./HostChoice.ts"
-import type { Jobs, JobSpec } from "./Jobs.ts"
+import type { Host, Jobs, JobSpec, Lease } from "./Jobs.ts"
 
 /** The job waits for something that another host has. */
 export class JobHandedOver extends Schema.TaggedError<JobHandedOver>()("JobHandedOver", { reason: Schema.String }) {}
@@ -26,7 +26,7 @@ const downloadLingers = "4 minutes"
 const refusalHolds = "4 minutes"
 
 interface Parts {
-  readonly name: string
+  readonly host: Pick<Host, "name" | "resumed">
   readonly jobs: Jobs["Service"]
   /** Is called before any job leaves. */
   readonly announce: (lacks: ReadonlyArray<Dependency>) => Effect.Effect<void>
@@ -34,13 +34,13 @@ interface Parts {
 
 export interface HostOutages {
   /** Runs a job's work, and ends it if it waits for its witness file while another host can do the job. */
-  readonly guard: <A, E>(spec: JobSpec, work: Effect.Effect<A, E>) => Effect.Effect<A, E | JobHandedOver>
+  readonly guard: <A, E>(lease: Lease, work: Effect.Effect<A, E>) => Effect.Effect<A, E | JobHandedOver>
   /** Notes whether the proving service has refused this host's orders for long enough to raise an alarm. */
   readonly hearOfService: (isDown: boolean) => Effect.Effect<void>
 }
 
 export const makeHostOutages = Effect.fnUntraced(function*(
-  { announce, jobs, name }: Parts
+  { announce, host, jobs }: Parts
 ): Effect.fn.Return<HostOutages, never, Scope.Scope> {
   const workerScope = yield* Effect.scope
   const serviceExpiry = yield* FiberHandle.make<void>()
@@ -57,16 +57,18 @@ export const makeHostOutages = Effect.fnUntraced(function*(
 
   const hasStandIn = Effect.fnUntraced(function*(spec: JobSpec) {
     const hosts = Option.getOrUndefined(yield* Stream.runHead(jobs.changes))?.hosts ?? []
-    return standsAside({ lacks: lacks() }, hosts.filter((host) => host.name !== name), spec)
+    return standsAside({ lacks: lacks() }, hosts.filter(({ name }) => name !== host.name), spec)
   })
 
-  const fetchFor = (spec: JobSpec, leave: Deferred.Deferred<never, JobHandedOver>) => (fetch: FetchWitnessFile): FetchWitnessFile =>
+  const fetchFor = (lease: Lease, leave: Deferred.Deferred<never, JobHandedOver>) => (fetch: FetchWitnessFile): FetchWitnessFile =>
     Effect.fnUntraced(function*(header, file) {
       const scope = yield* Scope.fork(workerScope)
       const close = Scope.close(scope, Exit.void)
+      let hasWaited = false
       const hear = Effect.fnUntraced(function*(condition: Condition) {
+        hasWaited = true
         yield* note(scope, outageIn(condition))
-        if (!(yield* hasStandIn(spec))) return
+        if (!(yield* hasStandIn(lease.spec))) return
         yield* Deferred.fail(leave, new JobHandedOver({ reason: explainCondition(condition) }))
       })
       const download = yield* fetch(header, file).pipe(
@@ -75,17 +77,17 @@ export const makeHostOutages = Effect.fnUntraced(function*(
         Effect.ensuring(Effect.forkIn(note(scope, undefined), workerScope)),
         Effect.forkIn(scope)
       )
-      const jobHasEnded = Effect.andThen(Effect.ignore(jobs.outcome(spec.id)), Effect.sleep(downloadLingers))
+      const jobHasEnded = Effect.andThen(Effect.ignore(jobs.outcome(lease.job)), Effect.sleep(downloadLingers))
       const linger = Effect.andThen(Effect.raceFirst(Fiber.await(download), jobHasEnded), close)
       yield* Effect.addFinalizer(() => Deferred.isDoneUnsafe(leave) ? Effect.forkIn(linger, workerScope) : close)
-      return yield* Effect.interruptible(Fiber.join(download))
+      return yield* Effect.interruptible(Effect.tap(Fiber.join(download), () => hasWaited ? host.resumed(lease) : Effect.void))
     }, Effect.uninterruptible)
 
   return {
-    guard: (spec, work) =>
+    guard: (lease, work) =>
       Effect.flatMap(
         Deferred.make<never, JobHandedOver>(),
-        (leave) => Effect.raceFirst(Effect.updateService(work, WitnessFiles, fetchFor(spec, leave)), Deferred.await(leave))
+        (leave) => Effect.raceFirst(Effect.updateService(work, WitnessFiles, fetchFor(lease, leave)), Deferred.await(leave))
       ),
     hearOfService: Effect.fnUntraced(function*(isDown) {
       const end = note(serviceExpiry, undefined)

@@ -11,7 +11,7 @@ import { type InputRow, inputColumns, specOf } from "./JobRows.ts"
 import type { Capabilities, Host, JobSpec, Lease, OutputInvalid, Progress } from "./Jobs.ts"
 import { classOf, JobTimer } from "./JobTimes.ts"
 import { doneByAnother, type Report } from "./Reports.ts"
-import { beat, endedLeases, register, type SeenHost, type Session, unregister } from "./Sessions.ts"
+import { beat, endedLeases, redate, register, type SeenHost, type Session, unregister } from "./Sessions.ts"
 import type { Chooser } from "./Takeovers.ts"
 import type { Answer, Request } from "./GroupCommit.ts"
 
@@ -270,6 +270,11 @@ export class HostSession {
   readonly giveBack = (leases: ReadonlyArray<LeaseName>, reason: string = "its host gave it back") =>
     Effect.forEach(leases, (lease) => this.report(lease, { _tag: "Returned", reason }), { concurrency: "unbounded", discard: true })
 
+  readonly resumed = Effect.fnUntraced(function*(this: HostSession, lease: Lease) {
+    this.takenAt.set(lease, yield* uptime)
+    yield* redate(this.needs.database, lease)
+  })
+
   readonly drain = Effect.suspend(() => {
     this.draining = true
     this.toTell = true
@@ -299,6 +304,7 @@ export class HostSession {
       revoked: Stream.fromPubSub(this.revocations),
       superseded: SubscriptionRef.changes(this.superseded),
       progress: this.setProgress,
+      resumed: (lease) => this.resumed(lease),
       done: this.done,
       failed: this.failed,
       giveBack: this.giveBack,

@@ -163,6 +163,8 @@ export interface Host {
   readonly superseded: Stream.Stream<boolean>
   /** Sends the progress with the next heartbeat. */
   readonly progress: (progress: Progress) => Effect.Effect<void>
+  /** Dates an attempt to now, after an outage. Its wait would otherwise make the host seem slow, and lose it the job. */
+  readonly resumed: (lease: Lease) => Effect.Effect<void>
   /** Reports an output. Returns whether it finished the job. */
   readonly done: (lease: Pick<Lease, "job" | "attempt">, output: Uint8Array) => Effect.Effect<boolean, OutputInvalid>
   /** Reports a failure. Returns whether it counted. With `retry: false`, the job is quarantined at once. */

@@ -88,7 +88,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       let lacking: Pick<Capabilities, "lacks"> = {}
       const announce = Effect.suspend(() => host.resize({ ...provers.can, ...lacking }))
       const outages = yield* makeHostOutages({
-        name,
+        host,
         jobs,
         announce: (lacks) => Effect.andThen(Effect.sync(() => lacking = lacks.length === 0 ? {} : { lacks }), announce)
       })
@@ -162,7 +162,7 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
           const factor = limitFactor(Number(yield* proverGasOf(spec)), Number(blockGas))
           const limit = timeLimitOf(timeLimit, system, stored?.attempts ?? [], factor)
           const proving = withTimeLimit({ subject: spec.subject, ...limit }, onProgress, (hear) => perform(systems, spec, hear))
-          const output = yield* outages.guard(spec, proving).pipe(
+          const output = yield* outages.guard(lease, proving).pipe(
             Effect.provideService(Purse, purse),
             Effect.provideService(WhyCancelled, () => ending.reason),
             Effect.catchDefect((defect) => Effect.fail(new ProvingFailed({ subject: spec.subject, reason: String(defect), retry: true }))),

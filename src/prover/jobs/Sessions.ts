@@ -5,7 +5,7 @@ import { Data, Effect, Option, Schema, type Scope } from "effect"
 import type { Database, News } from "../store/Database.ts"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
 import { fromRow } from "./JobRows.ts"
-import { Capabilities, HostView, LeaseTerms, Progress } from "./Jobs.ts"
+import { Capabilities, HostView, type Lease, LeaseTerms, Progress } from "./Jobs.ts"
 import { Transaction } from "./Transaction.ts"
 
 const CapabilitiesJson = Schema.fromJsonString(Capabilities)
@@ -153,6 +153,14 @@ export const hostViews = (database: Database["Service"]) =>
     )),
     Effect.map((found) => found.flatMap(Option.toArray))
   )
+
+/** Lets a running attempt begin now. */
+export const redate = (database: Database["Service"], { attempt, job }: Pick<Lease, "attempt" | "job">): Effect.Effect<void> =>
+  database.commit(Effect.gen(function*() {
+    const { now, sql } = database
+    yield* sql`UPDATE job_attempts SET started_at = ${yield* now} WHERE job = ${job} AND number = ${attempt} AND outcome = 'running'`
+    return { result: undefined, news: [] }
+  })).pipe(Effect.orDie)
 
 /** The leases, among those that a host believes to hold, that have ended. */
 export const endedLeases = (

@@ -101,6 +101,17 @@ for (const [dependency, { code }] of Object.entries(outages)) {
   })
 }
 
+test("ND-4: the wait for an outage makes no host seem slow", function*() {
+  const host = yield* startHost("a", "its disk")
+  yield* pass(60)
+  const [job] = yield* submit(1)
+  yield* pass(900)
+  host.lacks = undefined
+  yield* pass(120)
+  const [{ endedAt, startedAt }] = (yield* (yield* Jobs).get(job)).value.attempts
+  expect([endedAt - startedAt, ...Object.values((yield* view).hosts[0].can.times)]).toEqual([60_000, 60_000])
+})
+
 test("ND-4: a slow download keeps its job, and a cancelled job deletes its file", function*() {
   const hosts = [yield* startHost("a"), yield* startHost("b")]
   hosts[0].download = 600_000

@@ -45,4 +45,4 @@ test("ND-4: a provider refuses the transactions of all hosts, and each host trie
   assert.lengthOf(secondsOf(log, /taking the settler over/).filter((second) => second < 1_860), 2)
 })
 
-test.each([2, 9717])("ND-3, ND-4: seed %i violates no invariant", (seed) => play(clusterPlanOf(seed)))
+test.each([9717, 9733])("ND-3, ND-4: seed %i violates no invariant", (seed) => play(clusterPlanOf(seed)))
