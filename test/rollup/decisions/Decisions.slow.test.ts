@@ -117,7 +117,7 @@ deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a c
   const withdrawn = await pass("upgrade", "--resume-at", "1")
   assert.match(withdrawn.shown, /SKIPS PROOFS.*block, 0,.*block 1 [^]*BLOCK IS UNKNOWN[^]*DISOWNS ALL EARLIER BLOCKS[^]*may accept any proof/)
   const { contract } = json("proposal.json").decision
-  assert.include(await ok(checking()), `${contract} will skip the proofs up to block 1`)
+  assert.include(await ok(checking()), `${contract} will skip the proofs up to checkpoint 1`)
   assert.match((await lignumHere(["watch", ...its.joined, "--once"])).stdout, /skips\s+the\s+proofs\s+up\s+to\s+block\s+1/)
   assert.include((await pass("upgrade", "--withdraw")).shown, `WITHDRAWAL: the named successor ${contract}`)
   assert.include(await refused(withdrawn.deciding), "stale")
