@@ -151,7 +151,7 @@ virtual("ND-3: an update that would lose more than maxLoss waits, and an alarm s
     yield* pass("21 minutes")
     const { alarms, paid } = yield* outcome
     assert.strictEqual(paid, 0n)
-    assert.match(alarms, /it costs 0\.022 ETH, .*may lose at most 0\.01 ETH \(raise settling\.maxLoss/)
+    assert.match(alarms, /it costs 0\.0228 ETH, .*may lose at most 0\.01 ETH \(raise settling\.maxLoss/)
     yield* Ref.set(knobs.gasPrice, 19n * gwei)
     yield* pass(60)
     assert.strictEqual((yield* outcome).tip, 60)
