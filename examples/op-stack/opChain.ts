@@ -7,7 +7,7 @@
  */
 import { Schema } from "effect"
 
-export type Call = <A>(result: Schema.Decoder<A>, method: string, ...params: ReadonlyArray<unknown>) => Promise<A>
+export type Call = <A, I>(result: Schema.Codec<A, I>, method: string, ...params: ReadonlyArray<Schema.Json>) => Promise<A>
 
 /** The nodes will never know this block, so a validator copies its batch from the others. */
 export class Pruned extends Error {}
@@ -111,7 +111,7 @@ export class OpChain {
     try {
       return await this.#opNode(SafeHead, "optimism_safeHeadAtL1Block", quantity(l1Number))
     } catch (error) {
-      if (error instanceof Error && error.cause === "not found") return undefined
+      if (error instanceof Error && error.message.endsWith("failed: not found")) return undefined
       throw error
     }
   }

@@ -2,16 +2,15 @@
  * An OP Stack chain as a `command` source: `node source.ts EXECUTION_URL OP_NODE_URL L1_URL`.
  * Without L1's URL it has no witnesses, as for a prover whose range program fetches its own.
  */
-import { Schema } from "effect"
+import { Effect, Layer, Schema, Scope } from "effect"
 import { writeFile } from "node:fs/promises"
 import { createInterface } from "node:readline"
-// `lignum/rollup` exports this, too. Validators run this script in a clone, where that package is not built.
-import { parseLargeJson } from "../../src/rollup/sources/LargeJson.ts"
+import { layerKeptHttp } from "../../src/chains/ledger/RemoteLedger.ts"
 import { sampleTracers } from "../../src/rollup/sources/TracerSamples.ts"
 import { Bytes, frames } from "./encoding.ts"
-import { asEffect, runReader } from "./evmReaders.ts"
 import { L1 } from "./l1.ts"
-import { type Call, OpChain, Pruned } from "./opChain.ts"
+import { connect, runReader, withPromises } from "./nodes.ts"
+import { OpChain, Pruned } from "./opChain.ts"
 import { countingIn, type CountUsage } from "./usage.ts"
 import { Witnesses } from "./witness.ts"
 
@@ -23,22 +22,6 @@ const Request = Schema.fromJsonString(Schema.Union([
   Schema.Struct({ request: Schema.Literal("witness"), from: Schema.Int, to: Schema.Int, output: Schema.String }),
   Schema.Struct({ request: Schema.Literal("part"), hash: Bytes })
 ]))
-
-const Reply = Schema.Union([
-  Schema.Struct({ error: Schema.Struct({ message: Schema.String }) }),
-  Schema.Struct({ result: Schema.Unknown })
-])
-
-/** A validator shows errors to strangers, so none of them has the URL. It also sets the time limits. */
-const connect = (name: string, url: string): Call => async (result, method, ...params) => {
-  const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })
-  const reply = await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body })
-    .then((response) => response.arrayBuffer())
-    .then((bytes) => Schema.decodeUnknownSync(Reply)(parseLargeJson(Buffer.from(bytes))))
-    .catch(() => Promise.reject(new Error(`${name} does not answer ${method}. Check that it runs at its URL`)))
-  if ("result" in reply) return Schema.decodeUnknownSync(result)(reply.result)
-  throw new Error(`${name} refuses ${method}: ${reply.error.message}`, { cause: reply.error.message })
-}
 
 const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf: CountUsage, line: string): Promise<Schema.JsonObject> => {
   const asked = Schema.decodeSync(Request)(line)
@@ -54,7 +37,7 @@ const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf:
     case "usage":
       return { usage: await usageOf({ ...asked, ...await chain.executed(asked.height) }) }
     case "tracers":
-      return runReader(sampleTracers(asEffect(execution), asked.counters))
+      return runReader(sampleTracers(execution, asked.counters))
     case "witness": {
       if (witnesses === undefined) return { file: false }
       const { inbox } = await chain.block(asked.to)
@@ -71,9 +54,12 @@ if (urls.length < 2 || urls.length > 3 || !urls.every((url) => /^https?:\/\//.te
   console.error("usage: node source.ts EXECUTION_URL OP_NODE_URL [L1_URL], each like http://127.0.0.1:9545")
   process.exit(2)
 }
-const execution = connect("the execution node", urls[0]!)
-const chain = new OpChain(execution, connect("op-node", urls[1]!))
-const witnesses = urls[2] === undefined ? undefined : new Witnesses(execution, new L1(connect("L1's node", urls[2])))
+const http = await Effect.runPromise(Layer.buildWithScope(layerKeptHttp, Scope.makeUnsafe()))
+const nodeAt = (name: string, url: string) => Effect.runSync(Effect.provideContext(connect(name, url), http))
+const execution = nodeAt("the execution node", urls[0]!)
+const chain = new OpChain(withPromises(execution), withPromises(nodeAt("op-node", urls[1]!)))
+const l1 = urls[2] === undefined ? undefined : new L1(withPromises(nodeAt("L1's node", urls[2])))
+const witnesses = l1 && new Witnesses(execution, l1)
 const usageOf = countingIn(execution, witnesses)
 const refusal = (error: Error): Schema.JsonObject => ({ error: error.message, pruned: error instanceof Pruned })
 for await (const line of createInterface({ input: process.stdin })) {

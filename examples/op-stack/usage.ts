@@ -4,8 +4,8 @@
 import { Record } from "effect"
 import type { Hex } from "viem"
 import { usageCounter } from "../../src/rollup/sources/EvmUsage.ts"
-import { asEffect, runReader } from "./evmReaders.ts"
-import type { Call } from "./opChain.ts"
+import type { Call } from "../../src/rollup/sources/JsonRpc.ts"
+import { runReader } from "./nodes.ts"
 import type { Witnesses } from "./witness.ts"
 
 interface Asked {
@@ -19,7 +19,7 @@ export type CountUsage = (asked: Asked) => Promise<Readonly<Record<string, strin
 
 /** @param witnesses undefined without a node of L1. The receipts are then not counted */
 export const countingIn = (execution: Call, witnesses: Witnesses | undefined): CountUsage => {
-  const count = usageCounter(asEffect(execution))
+  const count = usageCounter(execution)
   return async ({ counters, gasUsed, hash, height }) => {
     const usage = await runReader(count({ hash: hash as Hex, gas: BigInt(gasUsed) }, counters))
     const counted = Record.map(usage, String)

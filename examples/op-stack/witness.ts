@@ -6,10 +6,10 @@ import { hash as digest } from "node:crypto"
 import { fromRlp, type Hex, size, slice, toHex, toRlp } from "viem"
 import { ExecutionWitness } from "../../src/rollup/sources/Evm.ts"
 import { evmPart } from "../../src/rollup/sources/EvmParts.ts"
+import type { Call } from "../../src/rollup/sources/JsonRpc.ts"
 import { bufferOf, Bytes, encodeHeader, type Frame, JsonHeader } from "./encoding.ts"
-import { asEffect, runReader } from "./evmReaders.ts"
 import type { L1 } from "./l1.ts"
-import type { Call } from "./opChain.ts"
+import { runReader, withPromises } from "./nodes.ts"
 
 const decodePart = Schema.decodeUnknownSync(Schema.Union([Bytes, JsonHeader]))
 
@@ -50,7 +50,7 @@ export class Witnesses {
       const signed = block.transactions.filter((transaction) => !transaction.startsWith(depositType))
       blocks.push([signed, block.origin === origin ? [] : await this.#l1.block(block.origin)])
       origin = block.origin
-      const witness = await this.#execution(ExecutionWitness, "debug_executionWitness", toHex(height))
+      const witness = await withPromises(this.#execution)(ExecutionWitness, "debug_executionWitness", toHex(height))
       for (const part of partsOf(witness)) {
         parts.set(digest("sha256", part), bufferOf(part))
       }
@@ -70,11 +70,11 @@ export class Witnesses {
 
   /** The trie node, code or header with this hash. op-geth's witnesses leave some out. */
   async part(hash: Hex): Promise<Hex | null> {
-    return Option.getOrNull(await runReader(evmPart(asEffect(this.#execution), hash)))
+    return Option.getOrNull(await runReader(evmPart(this.#execution, hash)))
   }
 
   async #block(height: number): Promise<Block> {
-    const raw = await this.#execution(Bytes, "debug_getRawBlock", toHex(height))
+    const raw = await withPromises(this.#execution)(Bytes, "debug_getRawBlock", toHex(height))
     const [header, listed] = fromRlp(raw) as [Array<Hex>, Array<Hex | Array<Hex>>]
     // A block's RLP has a legacy transaction as a list, and any other as bytes.
     const transactions = listed.map((transaction) => typeof transaction === "string" ? transaction : toRlp(transaction))

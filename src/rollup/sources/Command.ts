@@ -12,11 +12,14 @@ import { decodeDocument, documentOf } from "../../platform/config/ConfigurationF
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { scratchFolder, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
+import { Repeats } from "./Repeats.ts"
 import { down, pruned, type Source, SourceFault, TracerReport } from "./Source.ts"
 import { TimeLimits } from "./TimeLimits.ts"
 
 type Request = { readonly request: string } & Schema.JsonObject
 type Ask = <A, I>(answer: Schema.Codec<A, I>, request: Request) => Effect.Effect<A, SourceFault>
+
+const usualLimit = Duration.seconds(30)
 
 const isRefusal = Schema.is(Schema.Struct({ error: Schema.String, pruned: Schema.optionalKey(Schema.Boolean) }))
 const parseLine = Schema.decodeEffect(Schema.fromJsonString(Schema.Unknown))
@@ -56,6 +59,11 @@ const converse = Effect.fnUntraced(function*(
     )
 })
 
+const repeating = (ask: Ask): Ask => {
+  const repeats = new Repeats()
+  return (answer, request) => repeats.of(ask(answer, request), usualLimit)
+}
+
 /** An older program may use these names for its own ends. So an offer counts only if it is `true`, and a number if it is whole. */
 const Final = Schema.Struct({
   height: Height,
@@ -89,11 +97,11 @@ export const commandSource = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Source, never, FileSystem.FileSystem | Scope.Scope> {
   const fs = yield* FileSystem.FileSystem
   const limits = new TimeLimits()
-  const ask = yield* converse(command, limits, Duration.seconds(30))
+  const ask = repeating(yield* converse(command, limits, usualLimit))
   // A second process, so that a slow witness holds up no checkpoint.
   const askForWitness = yield* converse(command, limits, Duration.hours(1))
   // A third, because strangers ask for parts.
-  const askForPart = yield* converse(command, limits, Duration.seconds(30))
+  const askForPart = yield* converse(command, limits, usualLimit)
   let stated: typeof Final.Type | undefined
   let newest: number | undefined
   const warnOfHead = yield* Effect.cached(Effect.logWarning(unusableHead))

@@ -60,8 +60,8 @@ function* sortedList(name: string, unordered: typeof Unordered.Type | undefined)
 }
 
 /** One block's entry in the file. */
-const witnessOf = Effect.fnUntraced(function*(call: Call, at: SourceBlock): Effect.fn.Return<Buffer, SourceFault> {
-  const witness = yield* call(ExecutionWitness, "debug_executionWitness", [toHex(at.height)], witnessWithin)
+const witnessOf = Effect.fnUntraced(function*(call: Call, at: SourceBlock, once: boolean): Effect.fn.Return<Buffer, SourceFault> {
+  const witness = yield* call(ExecutionWitness, "debug_executionWitness", [toHex(at.height)], { within: witnessWithin, once })
   const block = yield* call(Schema.String, "debug_getRawBlock", [toHex(at.height)])
   const start = `{"block":${JSON.stringify(block)},"witness":{"headers":${JSON.stringify(witness.headers ?? [])}`
   const lists = (["codes", "state", "keys"] as const).flatMap((name) => [...sortedList(name, witness[name])])
@@ -75,13 +75,14 @@ const witnessesBy = (call: Call): NonNullable<Source["witness"]> => {
   const overlap = new Overlap({ most: 8, bytes: 32e6 })
   const next = Effect.fnUntraced(function*(left: ReadonlyArray<SourceBlock>) {
     const some = left.slice(0, overlap.width)
-    const entries = yield* Effect.forEach(some, (block) => witnessOf(call, block), { concurrency: "unbounded" }).pipe(
-      // A node that fails under the load would do so at each attempt of a long batch.
-      Effect.catchIf(() => some.length > 1, () => {
-        overlap.fail()
-        return Effect.succeed([])
-      })
-    )
+    const ask = (block: SourceBlock) => Effect.option(witnessOf(call, block, true))
+    const answers = some.length > 1 ? yield* Effect.forEach(some, ask, { concurrency: "unbounded" }) : [Option.none()]
+    const entries = yield* Effect.forEach(answers, (answer, i) => {
+      if (Option.isSome(answer)) return Effect.succeed(answer.value)
+      // The load may have been the cause, so the block is asked for alone.
+      overlap.fail()
+      return witnessOf(call, some[i]!, false)
+    })
     for (const { length } of entries) overlap.succeed(length)
     return [entries, entries.length < left.length ? Option.some(left.slice(entries.length)) : Option.none()] as const
   })

@@ -21,7 +21,7 @@ const counting = { tracer: callCounter, timeout }
 const listing = { tracer: "prestateTracer", tracerConfig: { disableCode: true, disableStorage: true, includeEmpty: true }, timeout }
 
 /** The node executes the block again. */
-const traceWithin = Duration.minutes(1)
+const tracing = { within: Duration.minutes(1) }
 
 /** The gas that a node executes in the time of a script's start. */
 const scriptGas = 500_000
@@ -58,14 +58,14 @@ const orBulk = (trace: Effect.Effect<Count, SourceFault>): Effect.Effect<Count, 
 
 /** The node executes the transactions before each one again. */
 const countEach = (call: Call, transactions: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Count>, SourceFault> =>
-  Effect.forEach(transactions, (hash) => orBulk(call(Counts, "debug_traceTransaction", [hash, counting], traceWithin)))
+  Effect.forEach(transactions, (hash) => orBulk(call(Counts, "debug_traceTransaction", [hash, counting], tracing)))
 
 const countAll = Effect.fnUntraced(function*(
   call: Call,
   block: Bytes32,
   transactions: ReadonlyArray<string>
 ): Reading<ReadonlyArray<Count>> {
-  const traces = yield* call(Traces, "debug_traceBlockByHash", [block, counting], traceWithin)
+  const traces = yield* call(Traces, "debug_traceBlockByHash", [block, counting], tracing)
   const byHash = new Map(traces.map((trace) => [trace.txHash, trace]))
   return yield* Effect.forEach(transactions, (hash) => {
     const { error = "it has no result", result } = byHash.get(hash) ?? {}
@@ -77,9 +77,12 @@ const countAll = Effect.fnUntraced(function*(
 /** The counts of transactions that may call a precompile. Both ways give the same. */
 const countCalls = (call: Call, { gas, hash }: Counted, hashes: ReadonlyArray<string>, all: number): Effect.Effect<ReadonlyArray<Count>, SourceFault> => {
   // One way may run out of time, and the other needs the node's index of transactions.
-  const [each, whole] = [countEach(call, hashes), countAll(call, hash, hashes)]
+  const each = (by: Call) => countEach(by, hashes)
+  const whole = (by: Call) => countAll(by, hash, hashes)
   const isEachCheaper = hashes.length * (Number(gas) / 2 + scriptGas) < 2 * Number(gas) + all * scriptGas
-  return isEachCheaper ? Effect.catch(each, () => whole) : Effect.catch(whole, () => each)
+  const [first, second] = isEachCheaper ? [each, whole] : [whole, each]
+  const once: Call = (result, method, params, options) => call(result, method, params, { ...options, once: true })
+  return Effect.catch(first(once), () => second(call))
 }
 
 const receiptsOf = Effect.fnUntraced(function*(call: Call, block: Bytes32, hashes: ReadonlySet<string>): Reading<typeof Receipts.Type> {
@@ -97,7 +100,7 @@ export const evmUsage = Effect.fnUntraced(function*(call: Call, block: Counted, 
   const { gas, hash } = block
   const names = counters.filter((name) => Object.hasOwn(precompiles, name))
   const addresses = new Set(names.map((name) => addressOf(precompiles[name]!)))
-  const all = gas === 0n ? [] : yield* call(Touches, "debug_traceBlockByHash", [hash, listing], traceWithin)
+  const all = gas === 0n ? [] : yield* call(Touches, "debug_traceBlockByHash", [hash, listing], tracing)
   if (all.length === 0 && gas > 0n) return yield* down("its trace has no transaction")
   const costly = all.filter(({ result }) => touches(result, addresses)).map(({ txHash }) => txHash)
   const receipts = yield* receiptsOf(call, hash, new Set(costly))

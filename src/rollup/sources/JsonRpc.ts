@@ -6,27 +6,29 @@ import { HttpBody, HttpClient } from "effect/http"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { withoutKeysOf } from "../../platform/errors/MaskedUrl.ts"
-import { retry } from "../../platform/telemetry/Retry.ts"
 import { parseLargeJson } from "./LargeJson.ts"
+import { Repeats } from "./Repeats.ts"
 import { faultOfNode, type SourceFault } from "./Source.ts"
 import { TimeLimits } from "./TimeLimits.ts"
 
-/** `within` is the time limit of a first attempt. */
+export interface CallOptions {
+  /** The time limit of a first attempt. */
+  readonly within?: Duration.Duration
+  /** Set if the caller has another way after an error, so that the request is not repeated. */
+  readonly once?: boolean
+}
+
 export type Call = <A, I>(
   result: Schema.Codec<A, I>,
   method: string,
   params: Schema.Json,
-  within?: Duration.Duration
+  options?: CallOptions
 ) => Effect.Effect<A, SourceFault>
 
 const decodeAnswer = Schema.decodeUnknownEffect(Schema.Union([
   Schema.Struct({ error: Schema.Struct({ message: Schema.String, data: Schema.optionalKey(Schema.Unknown) }) }),
   Schema.Struct({ result: Schema.Unknown })
 ]))
-
-/** The node has closed an idle connection, or limits its requests. A witness needs hundreds in a row that succeed. */
-const passing = /ECONNRESET|EPIPE|socket hang up|status 429|too many|rate limit/i
-const pause = { first: "100 millis", longest: "2 seconds" } as const
 
 type Failure = { readonly reason: string }
 
@@ -45,18 +47,20 @@ const resultOf = Effect.fnUntraced(function*(status: number, bytes: Buffer): Eff
 export const jsonRpc = Effect.fnUntraced(function*(url: string): Effect.fn.Return<Call, never, HttpClient.HttpClient> {
   const client = yield* HttpClient.HttpClient
   const limits = new TimeLimits()
+  const repeats = new Repeats()
   const broken = Effect.mapError((error: unknown): Failure => ({ reason: innermostReason(error) }))
   const post = Effect.fnUntraced(function*(request: string, progress: () => void): Effect.fn.Return<unknown, Failure> {
     const { status, stream } = yield* broken(client.post(url, { body: HttpBody.text(request, "application/json") }))
     const chunks = yield* broken(Stream.runCollect(Stream.tap(stream, () => Effect.sync(progress))))
     return yield* resultOf(status, Buffer.concat(chunks))
   })
-  return (result, method, params, within = Duration.seconds(15)) => {
+  return (result, method, params, { once = false, within = Duration.seconds(15) } = {}) => {
     const request = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })
     const faultOf = (text: string): SourceFault => faultOfNode(`${method} failed: ${excerpt(withoutKeysOf(url, text))}`)
-    return limits.within(request, within, (progress) => post(request, progress)).pipe(
-      Effect.mapError(({ reason }) => faultOf(reason)),
-      retry({ what: "ask the chain's node", pause, times: 5, while: ({ reason }) => passing.test(reason) }),
+    const attempt = limits.within(request, within, (progress) => post(request, progress)).pipe(
+      Effect.mapError(({ reason }) => faultOf(reason))
+    )
+    return (once ? attempt : repeats.of(attempt, within)).pipe(
       Effect.flatMap((json) => Schema.decodeUnknownEffect(result)(json)),
       Effect.catchTag("SchemaError", ({ message }) => faultOf(`a wrong answer: ${message}`))
     )

@@ -13,7 +13,7 @@ const chainWith = ({ executed = "L2", final = 200, records = allRecords }) => {
     optimism_syncStatus: () => ({ finalized_l1: id("L1", final) }),
     optimism_safeHeadAtL1Block: (number) => {
       const record = records.findLast(([l1]) => l1 <= Number(number))
-      if (record === undefined) throw new Error("op-node refuses", { cause: "not found" })
+      if (record === undefined) throw new Error("op-node: optimism_safeHeadAtL1Block failed: not found")
       return { l1Block: id("L1", record[0]), safeHead: id("L2", record[1]) }
     }
   }

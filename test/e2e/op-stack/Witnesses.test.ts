@@ -1,15 +1,16 @@
 /** The execution node is a STAND-IN with the formats of op-geth, and of reth 2.5 (`crates/rpc/rpc/src/debug.rs`). */
-import { Schema } from "effect"
+import { Effect, Schema } from "effect"
 import { concat, keccak256, pad, size, toRlp } from "viem"
 import { expect, it } from "vitest"
 import { bufferOf, encodeFields } from "../../../examples/op-stack/encoding.ts"
 import { Witnesses } from "../../../examples/op-stack/witness.ts"
+import { down } from "../../../src/rollup/sources/Source.ts"
 
 const fields = { parentHash: pad("0x"), number: "0x1" }
 const header = encodeFields(fields)
 const [code, node] = ["0x6001", "0xc180"]
 const codeKey = concat(["0x63", keccak256(code)])
-const refuse = (reason) => Promise.reject(new Error(reason))
+const refuse = (reason) => Effect.fail(down(reason))
 
 const clients = {
   "op-geth": {
@@ -28,7 +29,10 @@ it.each(Object.keys(clients))("reads witnesses and missing parts in the formats 
     debug_getRawBlock: () => toRlp([[], [concat(["0x7e", toRlp([pad("0x", { size: 132 })])])]]),
     debug_getRawHeader: (hash) => hash === keccak256(header) ? header : refuse("header not found")
   }
-  const call = async (schema, method, ...params) => Schema.decodeUnknownSync(schema)(await methods[method](...params))
+  const call = (schema, method, params) => {
+    const result = methods[method](...params)
+    return Effect.isEffect(result) ? result : Schema.decodeUnknownEffect(schema)(result)
+  }
   const witnesses = new Witnesses(call, { header: async () => ({ rlp: header }), headersAfter: async () => [] })
   expect((await witnesses.of(2, 2, pad("0x"))).slice(5)).toEqual([code, node, header].map(bufferOf))
   expect(await Promise.all([code, header, "0x01"].map((part) => witnesses.part(keccak256(part))))).toEqual([code, header, null])

@@ -32,6 +32,14 @@ live("a program that offers no parts never gets the request", function*() {
   }
 })
 
+live("a request is repeated after the program's error, and after its end", function*() {
+  const block = { height: 1, hash, parentHash: hash, stateRoot: hash, gas: "7", timestamp: "0" }
+  const flaky = `[ "$failed" ] && { echo '${JSON.stringify(block)}'; continue; }; failed=1; echo '{"error": "bad gateway"}'`
+  assert.strictEqual((yield* (yield* sourceWith({ height: 1 }, flaky)).block(1)).gas, 7n)
+  const ending = yield* openSource({ kind: "command" }, `read line; echo '{"height": 1}'; read line; exit 1`)
+  assert.deepStrictEqual(yield* Effect.replicateEffect(ending.finalHeight, 2), [1, 1])
+})
+
 live("a lookup that hangs holds up no other request", function*() {
   const source = yield* sourceWith({ height: 1, parts: true }, "read never")
   yield* source.finalHeight

@@ -1,6 +1,6 @@
 /** Answers of sound nodes that are slow, long or unusual. The node is a stand-in behind an HTTP client without a socket. */
 import { assert, it } from "@effect/vitest"
-import { Clock, Effect, Stream } from "effect"
+import { Clock, Duration, Effect, Stream } from "effect"
 import { HttpClient, HttpClientError } from "effect/http"
 import { keccak256, sha256, toHex } from "viem/utils"
 import { toHex32 } from "../../../src/domain/Hash.ts"
@@ -70,6 +70,53 @@ test("a closed connection and a rate limit are no fault", function*() {
   const answers = [Effect.fail(reason), new Error("Too many requests"), comet.status()]
   assert.strictEqual(yield* (yield* open(cometBftSource, { status: () => answers.shift() })).finalHeight, 19)
 })
+
+const evmBlock = (height) => {
+  const hash = toHex32(BigInt(height))
+  return { number: toHex(height), hash, parentHash: hash, stateRoot: hash, gasUsed: "0x0", timestamp: "0x0" }
+}
+
+const transientErrors = {
+  "an error in unknown words": () => new Error("upstream is unhealthy"),
+  "a refused connection": () => Effect.fail(new Error("connect ECONNREFUSED")),
+  "a lost request": () => Effect.never
+}
+
+for (const [name, failure] of Object.entries(transientErrors)) {
+  test(`a long run of requests repeats only the one that meets ${name}`, function*() {
+    const asked = { blocks: 0, witnesses: 0, raw: 0 }
+    const flaky = (kind, answer) => (height) => Number.isNaN(height) ? evmBlock(1) : ++asked[kind] % 7 === 0 ? failure() : answer(height)
+    const source = yield* open(evmSource, {
+      eth_getBlockByNumber: flaky("blocks", evmBlock),
+      debug_executionWitness: flaky("witnesses", () => ({ headers: [], state: [] })),
+      debug_getRawBlock: flaky("raw", toHex)
+    })
+    const read = Effect.gen(function*() {
+      const blocks = yield* Effect.forEach(Array(30).keys(), source.block)
+      return JSON.parse(Buffer.concat(yield* Stream.runCollect(source.witness(blocks))))
+    })
+    const entries = yield* Effect.raceFirst(read, Effect.forever(Effect.delay(source.finalHeight, "4 seconds")))
+    assert.deepStrictEqual(entries.map(({ block }) => Number(block)), [...Array(30).keys()])
+    assert.deepStrictEqual(asked, { blocks: 34, witnesses: 34, raw: 34 })
+  })
+}
+
+for (
+  const [name, failure, requests, millis] of [
+    ["is down fails within three seconds", () => new Error("bad gateway"), 6, 3_100],
+    ["falls silent fails at its time limit", () => Effect.never, 1, 15_000],
+    ["lacks the block is not asked again", () => new Error("pruned history unavailable"), 1, 0],
+    ["lacks the method is not asked again", () => new Error("the method does not exist/is not available"), 1, 0]
+  ]
+) {
+  test(`a node that ${name}`, function*() {
+    let asked = 0
+    const source = yield* open(evmSource, { eth_getBlockByNumber: (height) => height === 1 ? evmBlock(1) : (asked++, failure()) })
+    yield* source.block(1)
+    const [took] = yield* Effect.timed(Effect.flip(source.block(2)))
+    assert.deepStrictEqual([asked, Duration.toMillis(took)], [requests, millis])
+  })
+}
 
 test("evm reads any gas, capital digits, and a time in nanoseconds", function*() {
   const hash = `0x${"AB".repeat(32)}`
