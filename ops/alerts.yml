@@ -688,7 +688,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. The alarm is blocking if the rollup has no other validator, and settlement waits for that batch."
-          description: "Run `lignum check source`, which says what the node lacks. Keep more than 1 GB free on the disk of `--data`."
+          description: "Run `lignum check source`, which says what the node lacks. Keep 1 GB and twice the largest witness free on the disk of `--data`. If a large witness times out or breaks off, raise geth's `HTTPTimeouts.WriteTimeout`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
         expr: "lignum_condition{code=\"WitnessMissing\",severity=\"blocking\"} == 1"
@@ -696,7 +696,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator cannot get or store the witness of an unproven batch. Provers must get it from another ledger. The alarm is blocking if the rollup has no other validator, and settlement waits for that batch."
-          description: "Run `lignum check source`, which says what the node lacks. Keep more than 1 GB free on the disk of `--data`."
+          description: "Run `lignum check source`, which says what the node lacks. Keep 1 GB and twice the largest witness free on the disk of `--data`. If a large witness times out or breaks off, raise geth's `HTTPTimeouts.WriteTimeout`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumValidatorFailing
         expr: "lignum_condition{code=\"ValidatorFailing\"} == 1"

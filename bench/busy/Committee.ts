@@ -42,10 +42,14 @@ export class Committee {
     this.#blocksPerBatch = batchGas / shape.gas
   }
 
-  /** A run that fails leaves its folder, with the logs. */
-  static async run<A>(size: number, shape: ChainShape, play: (committee: Committee) => Promise<A>): Promise<A> {
+  /**
+   * A run that fails leaves its folder, with the logs.
+   *
+   * @param fields of `rollup.json`
+   */
+  static async run<A>(size: number, shape: ChainShape, play: (committee: Committee) => Promise<A>, fields: object = {}): Promise<A> {
     const committee = new Committee(shape)
-    const result = await committee.#start(size).then(() => play(committee)).finally(() => committee.#stop())
+    const result = await committee.#start(size, fields).then(() => play(committee)).finally(() => committee.#stop())
     rmSync(committee.programs.folder, { recursive: true, maxRetries: 5 })
     return result
   }
@@ -69,7 +73,7 @@ export class Committee {
     return { cpuMillis: 10 * (Number(user) + Number(system)), peakMiB }
   }
 
-  async #start(size: number): Promise<void> {
+  async #start(size: number, fields: object): Promise<void> {
     const { node, programs } = this
     const [l1Port, ...ports] = await Effect.runPromise(freePorts(1 + 2 * size))
     const l1 = `http://127.0.0.1:${l1Port}`
@@ -97,7 +101,8 @@ export class Committee {
       price: { floor: "0.001 gwei" },
       blockGas: batchGas,
       blockTime: "1 minute",
-      checkpointInterval: 10
+      checkpointInterval: 10,
+      ...fields
     })
     await Promise.all([node.listen(), until("L1", () => clientOf(l1).getChainId())])
     await programs.run(lignum(`deploy --source ${node.url}`))

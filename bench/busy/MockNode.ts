@@ -8,6 +8,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net"
 import { join } from "node:path"
 import { json } from "node:stream/consumers"
+import { pipeline } from "node:stream/promises"
 import { setTimeout as sleep } from "node:timers/promises"
 import { toHex } from "viem"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
@@ -47,6 +48,8 @@ const witnessOf = (bytes: number): object => {
   }
 }
 
+export const rawBlockAt = (height: number): string => `0x${digits(toHex(height), 4_000)}`
+
 const answerOf = (result: unknown): Buffer => Buffer.from(JSON.stringify({ jsonrpc: "2.0", id: 1, result }))
 
 export class MockNode {
@@ -55,6 +58,8 @@ export class MockNode {
   requests = 0
   readonly connections = new Set<unknown>()
   readonly witness: Buffer
+  /** The answers for some heights that have another witness. */
+  readonly otherWitnesses = new Map<number, () => Iterable<string | Buffer>>()
   readonly #shape: ChainShape
   /** A whole minute, so long ago that L1 has finalized the price of every batch. */
   readonly #start = 60_000 * Math.floor(Date.now() / 60_000 - 120)
@@ -86,8 +91,11 @@ export class MockNode {
     this.connections.add(request.socket)
     this.requests++
     await sleep(trips * roundTrip)
-    if (method === "debug_executionWitness") return response.end(this.witness)
-    if (method === "debug_getRawBlock") return response.end(answerOf(`0x${digits(which, 4_000)}`))
+    if (method === "debug_executionWitness") {
+      const other = this.otherWitnesses.get(Number(which))
+      return other === undefined ? response.end(this.witness) : pipeline(other(), response)
+    }
+    if (method === "debug_getRawBlock") return response.end(answerOf(rawBlockAt(Number(which))))
     if (method !== "eth_getBlockByNumber") {
       return response.end(JSON.stringify({ error: { message: "method not found" } }))
     }

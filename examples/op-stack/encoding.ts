@@ -78,11 +78,17 @@ const contentOf = (part: Frame): Buffer => {
   return Buffer.isBuffer(part) ? part : frames(part)
 }
 
+/** What comes before a frame's content of so many bytes. */
+export const frameStart = (length: number): Buffer => {
+  if (length >= 2 ** 32) throw new Error(`a frame has ${length} bytes, and the limit is 4 GiB. Cut smaller batches`)
+  const start = Buffer.alloc(4)
+  start.writeUInt32LE(length)
+  return start
+}
+
 /** Writes each part after its length, as `frames` in `examples/sp1/statement` does. */
 export const frames = (parts: ReadonlyArray<Frame>): Buffer =>
   Buffer.concat(parts.flatMap((part) => {
     const content = contentOf(part)
-    const length = Buffer.alloc(4)
-    length.writeUInt32LE(content.length)
-    return [length, content]
+    return [frameStart(content.length), content]
   }))

@@ -2,12 +2,13 @@
  * An OP Stack chain as a `command` source: `node source.ts EXECUTION_URL OP_NODE_URL L1_URL`.
  * Without L1's URL it has no witnesses, as for a prover whose range program fetches its own.
  */
-import { Effect, Layer, Schema, Scope } from "effect"
+import { Effect, Layer, Schema, Scope, Stream } from "effect"
 import { writeFile } from "node:fs/promises"
+import { dirname } from "node:path"
 import { createInterface } from "node:readline"
 import { layerKeptHttp } from "../../src/chains/ledger/RemoteLedger.ts"
 import { sampleTracers } from "../../src/rollup/sources/TracerSamples.ts"
-import { Bytes, frames } from "./encoding.ts"
+import { Bytes } from "./encoding.ts"
 import { L1 } from "./l1.ts"
 import { connect, runReader, withPromises } from "./nodes.ts"
 import { OpChain, Pruned } from "./opChain.ts"
@@ -41,7 +42,7 @@ const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf:
     case "witness": {
       if (witnesses === undefined) return { file: false }
       const { inbox } = await chain.block(asked.to)
-      await writeFile(asked.output, frames(await witnesses.of(asked.from, asked.to, inbox)))
+      await writeFile(asked.output, Stream.toAsyncIterable(witnesses.of(asked.from, asked.to, inbox, dirname(asked.output))))
       return { file: true }
     }
     case "part":

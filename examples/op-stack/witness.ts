@@ -1,24 +1,32 @@
 /**
  * Collects the input of SP1's program `op-evm` from the execution node and L1. The program trusts none of it.
  */
-import { Option, Schema } from "effect"
-import { hash as digest } from "node:crypto"
+import { Effect, Option, Schema, Stream } from "effect"
 import { fromRlp, type Hex, size, slice, toHex, toRlp } from "viem"
-import { ExecutionWitness } from "../../src/rollup/sources/Evm.ts"
+import { ExternalSort } from "../../src/platform/files/ExternalSort.ts"
+import { ScratchFile } from "../../src/platform/files/ScratchFile.ts"
 import { evmPart } from "../../src/rollup/sources/EvmParts.ts"
+import { askWitness, type WitnessPiece } from "../../src/rollup/sources/ExecutionWitness.ts"
 import type { Call } from "../../src/rollup/sources/JsonRpc.ts"
-import { bufferOf, Bytes, encodeHeader, type Frame, JsonHeader } from "./encoding.ts"
+import { Bytes, encodeHeader, frames, frameStart, JsonHeader } from "./encoding.ts"
 import type { L1 } from "./l1.ts"
 import { runReader, withPromises } from "./nodes.ts"
 
 const decodePart = Schema.decodeUnknownSync(Schema.Union([Bytes, JsonHeader]))
 
-/** Trie nodes, codes and headers, as the bytes that their hashes cover. */
-const partsOf = ({ codes, headers, state }: typeof ExecutionWitness.Type): ReadonlyArray<Hex> =>
+/** Trie nodes, codes and headers, as the bytes that their hashes cover. In lower case, their digits sort as those do. */
+const partsOf = ({ codes, headers, state }: WitnessPiece): ReadonlyArray<string> =>
   [state, codes, headers].flatMap((listed) => Object.values(listed ?? [])).map((json) => {
     const part = decodePart(json)
-    return typeof part === "string" ? part : encodeHeader(part)
+    return typeof part === "string" ? part.toLowerCase() : encodeHeader(part)
   })
+
+const distinct = <E>(sorted: Stream.Stream<ReadonlyArray<string>, E>): Stream.Stream<ReadonlyArray<string>, E> =>
+  Stream.mapAccum(sorted, () => "", (last, page) => {
+    return [page.at(-1)!, [page.filter((part, i) => part !== (page[i - 1] ?? last))]]
+  })
+
+const attempt = <A>(read: () => Promise<A>): Effect.Effect<A, Error> => Effect.tryPromise({ try: read, catch: (error) => error as Error })
 
 const depositType = "0x7e"
 
@@ -38,27 +46,33 @@ export class Witnesses {
     this.#l1 = l1
   }
 
-  /** The frames that `Witness` in `examples/sp1/programs/op-evm/src/lib.rs` describes. */
-  async of(from: number, to: number, inbox: string): Promise<ReadonlyArray<Frame>> {
-    const parent = await this.#block(from - 1)
-    const blocks: Array<Frame> = []
-    // A set of the parts themselves could take hours, because V8 hashes a long string only by its length.
-    const parts = new Map<string, Buffer>()
-    let { origin } = parent
-    for (let height = from; height <= to; height++) {
-      const block = await this.#block(height)
-      const signed = block.transactions.filter((transaction) => !transaction.startsWith(depositType))
-      blocks.push([signed, block.origin === origin ? [] : await this.#l1.block(block.origin)])
-      origin = block.origin
-      const witness = await withPromises(this.#execution)(ExecutionWitness, "debug_executionWitness", toHex(height))
-      for (const part of partsOf(witness)) {
-        parts.set(digest("sha256", part), bufferOf(part))
+  /**
+   * The frames that `Witness` in `examples/sp1/programs/op-evm/src/lib.rs` describes.
+   *
+   * @param folder for temporary files, because the witness may be too large for the memory
+   */
+  of(from: number, to: number, inbox: string, folder: string): Stream.Stream<Buffer, Error> {
+    return Stream.unwrap(Effect.gen({ self: this }, function*() {
+      const parent = yield* attempt(() => this.#block(from - 1))
+      const blocks = yield* ScratchFile.in(folder)
+      const parts = yield* ExternalSort.in(folder)
+      let { origin } = parent
+      for (let height = from; height <= to; height++) {
+        const block = yield* attempt(() => this.#block(height))
+        const signed = block.transactions.filter((transaction) => !transaction.startsWith(depositType))
+        const ofL1 = block.origin === origin ? [] : yield* attempt(() => this.#l1.block(block.origin))
+        origin = block.origin
+        yield* blocks.append(frames([[signed, ofL1]]))
+        yield* this.#readParts(height, parts, folder)
       }
-    }
-    const parentOrigin = await this.#l1.header(parent.origin)
-    const toInbox = await this.#l1.headersAfter(origin, inbox)
-    const sorted = [...parts.values()].toSorted(Buffer.compare)
-    return [parent.header, parent.transactions, parentOrigin.rlp, blocks, toInbox, ...sorted]
+      const parentOrigin = yield* attempt(() => this.#l1.header(parent.origin))
+      const toInbox = yield* attempt(() => this.#l1.headersAfter(origin, inbox))
+      return Stream.make(frames([parent.header, parent.transactions, parentOrigin.rlp]), frameStart(blocks.size)).pipe(
+        Stream.concat(blocks.chunks),
+        Stream.concat(Stream.succeed(frames([toInbox]))),
+        Stream.concat(Stream.map(distinct(parts.sorted), (page) => frames(page as ReadonlyArray<Hex>)))
+      )
+    }))
   }
 
   /** The bytes of L1's header and receipts that the program hashes for a block. */
@@ -71,6 +85,11 @@ export class Witnesses {
   /** The trie node, code or header with this hash. op-geth's witnesses leave some out. */
   async part(hash: Hex): Promise<Hex | null> {
     return Option.getOrNull(await runReader(evmPart(this.#execution, hash)))
+  }
+
+  #readParts(height: number, parts: ExternalSort, folder: string): Effect.Effect<void, Error> {
+    const pieces = Stream.unwrap(askWitness(this.#execution, height, { folder }))
+    return Stream.runForEach(pieces, (piece) => Effect.flatMap(attempt(async () => partsOf(piece)), (found) => parts.add(found)))
   }
 
   async #block(height: number): Promise<Block> {

@@ -238,7 +238,8 @@ export const validatingConditions = {
     message: ({ reason, stops }) => `this validator has no witness of ${reason}${stops ? "; the rollup has no other validator, so settlement stops here" : ""}`,
     cure: () =>
       "Run `lignum check source`, which says what the node lacks. " +
-      "Keep more than 1 GB free on the disk of `--data`."
+      "Keep 1 GB and twice the largest witness free on the disk of `--data`. " +
+      "If a large witness times out or breaks off, raise geth's `HTTPTimeouts.WriteTimeout`."
   }),
   ValidatorFailing: kind({
     severity: "warning",

@@ -6,7 +6,7 @@ import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Effect, Schema, Stream } from "effect"
 import { createHash } from "node:crypto"
 import { createReadStream } from "node:fs"
-import { mkdir, open, readdir, rename, rm, statfs } from "node:fs/promises"
+import { mkdir, open, readdir, rename, rm } from "node:fs/promises"
 import { join } from "node:path"
 import { createGzip } from "node:zlib"
 import { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
@@ -14,6 +14,7 @@ import type { BlockNumber } from "../../domain/Amount.ts"
 import { WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
+import { diskFull, expectFree } from "../../platform/files/FreeSpace.ts"
 import { writeHashed, writing } from "../../platform/files/HashedFile.ts"
 
 /** The bytes of a witness file, such as `FileSystem.stream(path)`. They are read once. */
@@ -52,17 +53,11 @@ const syncFolder = async (folder: string): Promise<void> => {
 const unavailable = (number: BlockNumber, what: string) => (error: unknown): LedgerUnavailable =>
   new LedgerUnavailable({ number, reason: `${what}: ${systemFault(error)?.reason ?? innermostReason(error)}` })
 
-const diskFull = "the disk is nearly full"
-
 export const isDiskFull = ({ reason }: LedgerUnavailable): boolean => reason.includes(diskFull)
 
 /** Looks at the disk before the first byte is asked for, and before each chunk. */
 const leavingFree = (path: string, keepFree: number, bytes: WitnessBytes): WitnessBytes => {
-  const check = Effect.filterOrFail(
-    writing(path, () => statfs(path)),
-    ({ bavail, bsize }) => bavail * bsize > keepFree,
-    () => new Error(diskFull)
-  )
+  const check = Effect.mapError(expectFree(path, keepFree), ({ reason }) => reason)
   return keepFree === 0 ? bytes : Stream.unwrap(Effect.as(check, Stream.tap(bytes, () => check)))
 }
 

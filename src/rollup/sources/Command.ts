@@ -10,7 +10,7 @@ import { Height, SourceBlock, type SourceRules } from "../../domain/source/Sourc
 import { Usage } from "../../domain/source/Surcharge.ts"
 import { decodeDocument, documentOf } from "../../platform/config/ConfigurationFile.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
-import { scratchFolder, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
+import { removeAbandoned, scratchFolder, temporaryDisk } from "../../platform/files/ScratchFolder.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
 import { Repeats } from "./Repeats.ts"
 import { down, pruned, type Source, SourceFault, TracerReport } from "./Source.ts"
@@ -118,6 +118,8 @@ export const commandSource = Effect.fnUntraced(function*(
     Effect.flatMap(offers, (final) => {
       return final[name] === true ? Effect.void : down(`the command serves no ${name}: its answer to "final" lacks "${name}": true`)
     })
+  // A process that was killed may have left gigabytes behind.
+  const removeLeftovers = yield* Effect.cached(Effect.uninterruptible(removeAbandoned(temporaryDisk())))
   const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
   return {
     finalHeight,
@@ -145,6 +147,7 @@ export const commandSource = Effect.fnUntraced(function*(
     block: (height) => ask(blockAt(height, inbox), { request: "block", height }),
     witness: (blocks) =>
       Stream.unwrap(Effect.gen(function*() {
+        yield* removeLeftovers
         const output = join(yield* Effect.mapError(scratchFolder(temporaryDisk()), unreadable), "witness")
         const range = { from: blocks[0]!.height, to: blocks.at(-1)!.height }
         const { file } = yield* askForWitness(Written, { request: "witness", ...range, output })

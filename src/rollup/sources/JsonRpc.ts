@@ -6,9 +6,10 @@ import { HttpBody, HttpClient } from "effect/http"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { withoutKeysOf } from "../../platform/errors/MaskedUrl.ts"
+import type { ScratchFile } from "../../platform/files/ScratchFile.ts"
 import { parseLargeJson } from "./LargeJson.ts"
 import { Repeats } from "./Repeats.ts"
-import { faultOfNode, type SourceFault } from "./Source.ts"
+import { faultOfNode, type SourceFault, unstorable } from "./Source.ts"
 import { TimeLimits } from "./TimeLimits.ts"
 
 export interface CallOptions {
@@ -16,6 +17,8 @@ export interface CallOptions {
   readonly within?: Duration.Duration
   /** Set if the caller has another way after an error, so that the request is not repeated. */
   readonly once?: boolean
+  /** Takes an answer of more than so many bytes, unparsed. The result is then `undefined`. */
+  readonly overflow?: { readonly file: ScratchFile; readonly above: number }
 }
 
 export type Call = <A, I>(
@@ -30,6 +33,8 @@ const decodeAnswer = Schema.decodeUnknownEffect(Schema.Union([
   Schema.Struct({ result: Schema.Unknown })
 ]))
 
+const writtenAtOnce = 2 ** 20
+
 type Failure = { readonly reason: string }
 
 const resultOf = Effect.fnUntraced(function*(status: number, bytes: Buffer): Effect.fn.Return<unknown, Failure> {
@@ -43,21 +48,47 @@ const resultOf = Effect.fnUntraced(function*(status: number, bytes: Buffer): Eff
   return yield* Effect.fail({ reason: status === 429 ? `status 429: ${reason}` : reason })
 })
 
+/** Undefined if the bytes are in the file of `overflow`. */
+const collect = Effect.fnUntraced(function*(
+  body: Stream.Stream<Uint8Array, Failure>,
+  overflow: CallOptions["overflow"]
+): Effect.fn.Return<Buffer | undefined, Failure> {
+  if (overflow === undefined) return Buffer.concat(yield* Stream.runCollect(body))
+  const { above, file } = overflow
+  const chunks: Array<Uint8Array> = []
+  let held = 0
+  const store = Effect.suspend(() => {
+    held = 0
+    return Effect.mapError(file.append(Buffer.concat(chunks.splice(0))), unstorable)
+  })
+  yield* file.clear
+  yield* Stream.runForEach(body, (chunk) => {
+    chunks.push(chunk)
+    held += chunk.length
+    return held > (file.size === 0 ? above : writtenAtOnce) ? store : Effect.void
+  })
+  return file.size === 0 ? Buffer.concat(chunks) : yield* Effect.as(store, undefined)
+})
+
 /** The reasons leave the URL out, because a validator passes them on to strangers. */
 export const jsonRpc = Effect.fnUntraced(function*(url: string): Effect.fn.Return<Call, never, HttpClient.HttpClient> {
   const client = yield* HttpClient.HttpClient
   const limits = new TimeLimits()
   const repeats = new Repeats()
-  const broken = Effect.mapError((error: unknown): Failure => ({ reason: innermostReason(error) }))
-  const post = Effect.fnUntraced(function*(request: string, progress: () => void): Effect.fn.Return<unknown, Failure> {
-    const { status, stream } = yield* broken(client.post(url, { body: HttpBody.text(request, "application/json") }))
-    const chunks = yield* broken(Stream.runCollect(Stream.tap(stream, () => Effect.sync(progress))))
-    return yield* resultOf(status, Buffer.concat(chunks))
+  const broken = (error: unknown): Failure => ({ reason: innermostReason(error) })
+  const post = Effect.fnUntraced(function*(
+    request: string,
+    overflow: CallOptions["overflow"],
+    progress: () => void
+  ): Effect.fn.Return<unknown, Failure> {
+    const { status, stream } = yield* Effect.mapError(client.post(url, { body: HttpBody.text(request, "application/json") }), broken)
+    const bytes = yield* collect(Stream.tap(Stream.mapError(stream, broken), () => Effect.sync(progress)), overflow)
+    return bytes && (yield* resultOf(status, bytes))
   })
-  return (result, method, params, { once = false, within = Duration.seconds(15) } = {}) => {
+  return (result, method, params, { once = false, overflow, within = Duration.seconds(15) } = {}) => {
     const request = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })
     const faultOf = (text: string): SourceFault => faultOfNode(`${method} failed: ${excerpt(withoutKeysOf(url, text))}`)
-    const attempt = limits.within(request, within, (progress) => post(request, progress)).pipe(
+    const attempt = limits.within(request, within, (progress) => post(request, overflow, progress)).pipe(
       Effect.mapError(({ reason }) => faultOf(reason))
     )
     return (once ? attempt : repeats.of(attempt, within)).pipe(

@@ -14,12 +14,13 @@ import type { SourceFault } from "./Source.ts"
 
 const attempts = { what: "ask the chain's node", pause: { first: "100 millis", longest: "2 seconds" }, times: 5 } as const
 
-/** The node has understood the request, and would give the same answer again. */
+/** A repeat would end in the same way: the node has understood the request, or the disk has no room for its answer. */
 const refusals = [
   /method|not supported|invalid (argument|param)|must be|status 40[0-7]|execution reverted/i,
   /(dbGet|getRawHeader|safeHeadAtL1Block) failed: .*not found/i,
   /getBlockByNumber failed: .*(block not found|unknown block)/i,
-  new RegExp(bulkMark)
+  new RegExp(bulkMark),
+  /cannot be stored/
 ]
 
 /** Before a node's first answer, these mean a wrong `--source`. */

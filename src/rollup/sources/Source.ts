@@ -5,6 +5,7 @@ import { type Effect, type Option, Schema, type Stream } from "effect"
 import type { Bytes32, HexBytes } from "../../domain/Hash.ts"
 import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 import type { Usage } from "../../domain/source/Surcharge.ts"
+import type { WriteFailed } from "../../platform/files/HashedFile.ts"
 import type { Call } from "./JsonRpc.ts"
 
 /** The node does not give the next final block. `code` is the alarm that says so. */
@@ -28,6 +29,8 @@ export const forked = (reason: string): SourceFault => new SourceFault({ code: "
 export const restarted = (first: number): SourceFault => {
   return new SourceFault({ code: "SourceRestarted", reason: `its block ${first} has no parent`, height: first })
 }
+
+export const unstorable = ({ reason }: WriteFailed): SourceFault => down(`a temporary file cannot be stored: ${reason}`)
 
 /** Clients share no error code for data that they lack. */
 const lacking = /prun|missing trie node|historical state|lowest height|could not find results|not persisting|null round/i

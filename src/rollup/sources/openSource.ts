@@ -20,7 +20,7 @@ const refuse = (reason: string): ConfigurationUnusable => new ConfigurationUnusa
 
 type Opening = Effect.fn.Return<Source, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope>
 
-const openNode = Effect.fnUntraced(function*(rules: SourceRules, node: string): Opening {
+const openNode = Effect.fnUntraced(function*(rules: SourceRules, node: string, folder?: string): Opening {
   if (rules.kind === "command" || commandMark.test(node)) {
     const command = node.replace(commandMark, "")
     // The shell's error would repeat a URL, and a validator shows its source's errors to strangers.
@@ -36,11 +36,14 @@ const openNode = Effect.fnUntraced(function*(rules: SourceRules, node: string): 
   // CometBFT's own configuration writes its RPC address with tcp://.
   const url = yield* decodeConfiguration(HttpUrl, "--source")(node.replace(/^tcp:/, "http:"))
   const call = yield* Effect.provideContext(jsonRpc(url), yield* Layer.build(layerKeptHttp))
-  return rules.kind === "evm" ? evmSource(call, rules) : cometBftSource(call, rules)
+  return rules.kind === "evm" ? evmSource(call, rules, folder) : cometBftSource(call, rules)
 })
 
-/** @param node a URL or a command. No shared file names it, so a rollup's team cannot make an operator run a program. */
-export const openSource = Effect.fnUntraced(function*(rules: SourceRules, node: string): Opening {
-  const source = yield* openNode(rules, node)
+/**
+ * @param node a URL or a command. No shared file names it, so a rollup's team cannot make an operator run a program.
+ * @param folder for the temporary files of an `evm` node's large witnesses
+ */
+export const openSource = Effect.fnUntraced(function*(rules: SourceRules, node: string, folder?: string): Opening {
+  const source = yield* openNode(rules, node, folder)
   return rules.witnesses === false ? Struct.omit(source, ["part", "witness"]) : source
 })

@@ -92,7 +92,7 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
     )
   }
   const old = options.importFrom === undefined ? undefined : yield* openOldBatches(options.importFrom, data)
-  const source = yield* openSource(rules, options.source)
+  const source = yield* openSource(rules, options.source, data)
   yield* Effect.mapError((yield* FileSystem.FileSystem).makeDirectory(data, { recursive: true }), (error) => {
     const reason = systemFault(error)?.reason ?? "it is no folder. Name one with --data"
     return new ConfigurationUnusable({ path: data, reason })

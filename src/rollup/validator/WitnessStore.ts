@@ -18,6 +18,7 @@ import { createHash } from "node:crypto"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
 import { LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import type { BlockNumber } from "../../domain/Amount.ts"
+import { leastFree } from "../../platform/files/FreeSpace.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { Wakeup } from "../../platform/time/Wakeup.ts"
@@ -60,7 +61,7 @@ const times = {
 }
 
 /** The bytes that stay free for the databases. The next update may use more of the disk, because it frees the disk. */
-const reserve = { usual: 1e9, nextUpdate: 2e8 }
+const reserve = { usual: 1e9, nextUpdate: leastFree }
 
 export class WitnessStore {
   readonly #parts: WitnessParts

@@ -1,8 +1,9 @@
 /** The execution node is a STAND-IN with the formats of op-geth, and of reth 2.5 (`crates/rpc/rpc/src/debug.rs`). */
-import { Effect, Schema } from "effect"
+import { Effect, Schema, Stream } from "effect"
+import { tmpdir } from "node:os"
 import { concat, keccak256, pad, size, toRlp } from "viem"
 import { expect, it } from "vitest"
-import { bufferOf, encodeFields } from "../../../examples/op-stack/encoding.ts"
+import { encodeFields, frames } from "../../../examples/op-stack/encoding.ts"
 import { Witnesses } from "../../../examples/op-stack/witness.ts"
 import { down } from "../../../src/rollup/sources/Source.ts"
 
@@ -10,6 +11,8 @@ const fields = { parentHash: pad("0x"), number: "0x1" }
 const header = encodeFields(fields)
 const [code, node] = ["0x6001", "0xc180"]
 const codeKey = concat(["0x63", keccak256(code)])
+const deposit = concat(["0x7e", toRlp([pad("0x", { size: 132 })])])
+const signed = "0x02c0"
 const refuse = (reason) => Effect.fail(down(reason))
 
 const clients = {
@@ -26,7 +29,7 @@ const clients = {
 it.each(Object.keys(clients))("reads witnesses and missing parts in the formats of %s", async (client) => {
   const methods = {
     ...clients[client],
-    debug_getRawBlock: () => toRlp([[], [concat(["0x7e", toRlp([pad("0x", { size: 132 })])])]]),
+    debug_getRawBlock: () => toRlp([[], [deposit, signed]]),
     debug_getRawHeader: (hash) => hash === keccak256(header) ? header : refuse("header not found")
   }
   const call = (schema, method, params) => {
@@ -34,6 +37,8 @@ it.each(Object.keys(clients))("reads witnesses and missing parts in the formats 
     return Effect.isEffect(result) ? result : Schema.decodeUnknownEffect(schema)(result)
   }
   const witnesses = new Witnesses(call, { header: async () => ({ rlp: header }), headersAfter: async () => [] })
-  expect((await witnesses.of(2, 2, pad("0x"))).slice(5)).toEqual([code, node, header].map(bufferOf))
+  const chunks = await Effect.runPromise(Stream.runCollect(witnesses.of(2, 3, pad("0x"), tmpdir())))
+  const block = [[signed], []]
+  expect(Buffer.concat(chunks)).toEqual(frames(["0xc0", [deposit, signed], header, [block, block], [], code, node, header]))
   expect(await Promise.all([code, header, "0x01"].map((part) => witnesses.part(keccak256(part))))).toEqual([code, header, null])
 })

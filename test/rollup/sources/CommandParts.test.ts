@@ -1,8 +1,11 @@
 // @module-tag realtime
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, it } from "@effect/vitest"
-import { Effect, Logger, Option } from "effect"
+import { Effect, Logger, Option, Stream } from "effect"
+import { existsSync, mkdtempSync } from "node:fs"
+import { join } from "node:path"
 import { keccak256 } from "viem/utils"
+import { temporaryDisk } from "../../../src/platform/files/ScratchFolder.ts"
 import { openSource } from "../../../src/rollup/sources/openSource.ts"
 
 const live = (name, test) => it.live(name, () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer)))
@@ -38,6 +41,13 @@ live("a request is repeated after the program's error, and after its end", funct
   assert.strictEqual((yield* (yield* sourceWith({ height: 1 }, flaky)).block(1)).gas, 7n)
   const ending = yield* openSource({ kind: "command" }, `read line; echo '{"height": 1}'; read line; exit 1`)
   assert.deepStrictEqual(yield* Effect.replicateEffect(ending.finalHeight, 2), [1, 1])
+})
+
+live("the first witness deletes the one that a killed validator has left behind", function*() {
+  const abandoned = mkdtempSync(join(temporaryDisk(), "lignum-scratch-"))
+  const source = yield* sourceWith({ height: 1 }, `echo '{"file": false}'`)
+  yield* Stream.runDrain(source.witness([{ height: 1 }]))
+  assert.isFalse(existsSync(abandoned))
 })
 
 live("a lookup that hangs holds up no other request", function*() {

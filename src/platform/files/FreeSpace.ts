@@ -1,0 +1,18 @@
+/**
+ * Keeps large files from filling a disk that databases need, too.
+ */
+import { Effect } from "effect"
+import { statfs } from "node:fs/promises"
+import { WriteFailed, writing } from "./HashedFile.ts"
+
+export const diskFull = "the disk is nearly full"
+
+/** The bytes that even the most urgent file leaves free. */
+export const leastFree = 2e8
+
+/** Fails unless the disk of a path has more than so many bytes free. */
+export const expectFree = (path: string, bytes: number): Effect.Effect<void, WriteFailed> =>
+  Effect.flatMap(writing(path, () => statfs(path)), ({ bavail, bsize }) => {
+    if (bavail * bsize > bytes) return Effect.void
+    return Effect.fail(new WriteFailed({ path, reason: `${diskFull}, with less than ${Math.round(bytes / 1e6)} MB free` }))
+  })

@@ -1,0 +1,96 @@
+/**
+ * Reads a block's witness from an EVM node, at any size.
+ *
+ * Calls of large contracts make 42 bytes of witness for each gas, so any user can make the answer gigabytes long. Such
+ * an answer goes to the disk as it comes, because geth ends it after 30 seconds, and is parsed from there.
+ */
+import { JSONParser } from "@streamparser/json"
+import { Duration, Effect, Schema, type Scope, Stream } from "effect"
+import { toHex } from "viem/utils"
+import { excerpt } from "../../platform/errors/Excerpt.ts"
+import type { WriteFailed } from "../../platform/files/HashedFile.ts"
+import { ScratchFile } from "../../platform/files/ScratchFile.ts"
+import type { Call } from "./JsonRpc.ts"
+import { down, type SourceFault, unstorable } from "./Source.ts"
+
+/** Only a prover reads the digits, and it checks them by their hashes. op-geth sends a map from those. */
+const Unordered = Schema.NullOr(Schema.Union([Schema.Array(Schema.String), Schema.Record(Schema.String, Schema.String)]))
+
+/** A witness, or some of its parts. geth sends the headers as objects, and reth as RLP. */
+export const WitnessPiece = Schema.Struct({
+  headers: Schema.NullOr(Schema.Array(Schema.Json)),
+  codes: Schema.optionalKey(Unordered),
+  state: Unordered,
+  keys: Schema.optionalKey(Unordered)
+})
+export type WitnessPiece = typeof WitnessPiece.Type
+
+/** Together, the pieces have each part of the witness once. It can be read once. */
+export type WitnessPieces = Stream.Stream<WitnessPiece, SourceFault>
+
+export const partLists = ["codes", "state", "keys"] as const
+
+export interface WitnessOptions {
+  /** Where large answers are kept. */
+  readonly folder: string
+  /** Among so many requests that overlap, each gets its share of the memory, and none is repeated. */
+  readonly among?: number
+}
+
+/** The node executes the block again. */
+const within = Duration.minutes(5)
+
+/** Answers up to so many bytes are parsed in memory, which takes less CPU. */
+const inMemory = 48e6
+
+/** The bytes of JSON that the parser may hold. A contract's code has at most 128 KiB, and all headers about 500 KiB. */
+const longestValue = 2 ** 24
+
+const wrong = (reason: string): SourceFault => down(`debug_executionWitness failed: a wrong answer: ${excerpt(reason)}`)
+const decodeAnswer = Schema.decodeUnknownSync(Schema.Struct({ result: WitnessPiece }))
+
+/** Each chunk gives a piece with the parts that end in it. The last piece has what is left: the headers. */
+const parsePieces = (chunks: Stream.Stream<Uint8Array, WriteFailed>): WitnessPieces =>
+  Stream.suspend(() => {
+    const parser = new JSONParser({ paths: ["$", ...partLists.map((name) => `$.result.${name}.*`)] })
+    const found: Record<string, Array<unknown>> = { codes: [], state: [], keys: [] }
+    let rest: unknown
+    let held = 0
+    parser.onValue = ({ key, parent, stack, value }) => {
+      if (parent === undefined) return void (rest = value)
+      found[stack.at(-1)!.key!]!.push(value)
+      held = 0
+      if (Array.isArray(parent)) parent.pop()
+      else delete parent[key!]
+    }
+    const parse = (chunk: Uint8Array): unknown => {
+      held += chunk.length
+      parser.write(chunk)
+      if (held > longestValue) throw new Error(`a part or the headers exceed the limit of ${longestValue / 2 ** 20} MiB`)
+      return { result: { headers: [], ...Object.fromEntries(partLists.map((name) => [name, found[name]!.splice(0)])) } }
+    }
+    const finish = (): unknown => {
+      if (rest === undefined) throw new Error("the JSON has no end")
+      return rest
+    }
+    const pieceOf = (answer: () => unknown): Effect.Effect<WitnessPiece, SourceFault> =>
+      Effect.try({ try: () => decodeAnswer(answer()).result, catch: (error) => wrong((error as Error).message) })
+    return Stream.mapError(chunks, unstorable).pipe(
+      Stream.mapEffect((chunk) => pieceOf(() => parse(chunk))),
+      Stream.concat(Stream.fromEffect(pieceOf(finish)))
+    )
+  })
+
+/** Succeeds once the whole answer has come. */
+export const askWitness = Effect.fnUntraced(function*(
+  call: Call,
+  height: number,
+  { among = 1, folder }: WitnessOptions
+): Effect.fn.Return<WitnessPieces, SourceFault, Scope.Scope> {
+  const file = yield* ScratchFile.in(folder)
+  const options = { within, once: among > 1, overflow: { file, above: inMemory / among } }
+  const whole = yield* call(Schema.UndefinedOr(WitnessPiece), "debug_executionWitness", [toHex(height)], options).pipe(
+    Effect.onError(() => file.clear)
+  )
+  return whole === undefined ? Stream.ensuring(parsePieces(file.chunks), file.clear) : Stream.succeed(whole)
+})
