@@ -11,6 +11,7 @@ import type { Rollup } from "../../chains/l1/RollupView.ts"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
+import { retry } from "../../platform/telemetry/Retry.ts"
 import type { Source } from "../sources/Source.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
@@ -30,6 +31,9 @@ export const keptBatches = 1_000
 
 const Page = Schema.NonEmptyArray(Batch)
 
+/** A copy needs many pages, so a peer that has sent one gets further attempts at the next. */
+const repeats = { what: "copy batches from a validator", pause: "200 millis", times: 3 } as const
+
 /** A peer that has started late itself begins after `first`. */
 const download = Effect.fnUntraced(function*(
   peer: string,
@@ -38,7 +42,8 @@ const download = Effect.fnUntraced(function*(
 ): Effect.fn.Return<ReadonlyArray<Batch>, Refusal, HttpClient.HttpClient> {
   const all: Array<Batch> = []
   for (let next = first; next <= last;) {
-    for (const batch of yield* askJson(peer, `batches?from=${next}`, Page)) {
+    const page = askJson(peer, `batches?from=${next}`, Page)
+    for (const batch of yield* next === first ? page : retry(page, repeats)) {
       if (batch.header.number < next) return yield* Effect.fail({ reason: "its batches are out of order" })
       if (batch.header.number <= last) all.push(batch)
       next = batch.header.number + 1

@@ -123,6 +123,23 @@ test("copies no batches that L1's checkpoint or its own node contradicts", funct
   assert.include(yield* refusal(Stream.runHead(mirror.ledger.blocks(1))), "begins at batch 15")
 }, { maxBlocks: 20 })
 
+test("copies batches from a validator that fails each fourth request", function*(world, validator) {
+  yield* world.after(5, { final: 25 })
+  yield* world.post(20)
+  yield* validator.stop()
+  let asked = 0
+  validator.app = Effect.map(HttpServerRequest.HttpServerRequest, ({ url }) => {
+    if (!url.startsWith("/batches") || ++asked % 4 === 0) return HttpServerResponse.empty({ status: 502 })
+    const from = Number(url.split("=")[1])
+    return HttpServerResponse.jsonUnsafe(right.slice(from, from + 2).map(encoderOf(Batch)))
+  })
+  const mirror = world.mirror()
+  mirror.node.oldest = 21
+  yield* mirror.start()
+  yield* wait(10)
+  yield* assertRight(mirror, 25)
+}, { maxBlocks: 20 })
+
 test("a chain that goes on below its former height is not idle", function*(world, validator) {
   yield* world.after(930, { final: 10 })
   assert.deepStrictEqual(yield* validator.codes(), ["SourceIdle"])
