@@ -153,7 +153,8 @@ virtual("ND-3: an update that would lose more than maxLoss waits, and an alarm s
     assert.strictEqual(paid, 0n)
     assert.match(alarms, /it costs 0\.0228 ETH, .*may lose at most 0\.01 ETH \(raise settling\.maxLoss/)
     yield* Ref.set(knobs.gasPrice, 19n * gwei)
-    yield* pass(60)
+    // Each of the four updates makes a loss, so it first offers a low tip for 30 seconds.
+    yield* pass(4 * 45)
     assert.strictEqual((yield* outcome).tip, 60)
   }).pipe(Effect.provide(worldWith({ patience: "10 seconds", maxFeePerGas: 100n * gwei }))))
 
