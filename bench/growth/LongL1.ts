@@ -23,6 +23,7 @@ export const requestsOf = {
   nextNonce: 1,
   pendingNonce: 1,
   balance: 1,
+  payee: 1,
   gasMarket: 2
 } as const satisfies Partial<Record<keyof Port, number>>
 
@@ -66,6 +67,8 @@ export const longL1 = (options: HistoryOptions) => {
     nextNonce: counted("nextNonce", Effect.succeed(options.own ? options.updates : 0)),
     pendingNonce: counted("pendingNonce", Effect.succeed(options.own ? options.updates : 0)),
     balance: counted("balance", Effect.succeed(10n ** 18n)),
+    // A claim would not pay for gas, so the node leaves its credit in the vault.
+    payee: counted("payee", Effect.succeed(toAddress(`0x${"03".repeat(20)}`))),
     gasMarket: counted("gasMarket", Effect.succeed({ baseFee: 10n ** 9n, priorityFee: Wei.make(1n) }))
   }
   return {

@@ -23,14 +23,16 @@ export const makeGasAccountReader: Effect.Effect<GasAccountReader, never, Alarms
   const alarms = yield* Alarms
   const l1 = yield* L1
   let updatesLeft = Infinity
-  /** Providers count requests, so an answer serves for its L1 block. */
-  let last: { readonly blockHash: string; readonly account: GasAccount | undefined } | undefined
+  let last: { readonly asOf: string; readonly account: GasAccount | undefined } | undefined
+
+  /** Providers count requests. So an answer serves until the credit changes, unless the account is low. */
+  const asOf = ({ block, own }: Rollup): string => updatesLeft < Infinity ? block.hash : `${own.credited} ${own.claimed}`
 
   const ask = Effect.fnUntraced(function*({ own }: Rollup) {
     const balance = yield* l1.balance
     const needsEther = updatesLeft < Infinity || balance < own.credited - own.claimed
     return needsEther && (yield* l1.payee) === l1.sender ? { balance, updatesLeft } : undefined
-  }, Effect.orElseSucceed(() => undefined))
+  })
 
   return {
     changes: alarms.changes.pipe(
@@ -45,8 +47,8 @@ export const makeGasAccountReader: Effect.Effect<GasAccountReader, never, Alarms
     ),
     isLow: () => updatesLeft < Infinity,
     read: Effect.fnUntraced(function*(rollup) {
-      if (last?.blockHash !== rollup.block.hash) last = { blockHash: rollup.block.hash, account: yield* ask(rollup) }
+      if (last?.asOf !== asOf(rollup)) last = { asOf: asOf(rollup), account: yield* ask(rollup) }
       return last.account
-    })
+    }, Effect.orElseSucceed(() => undefined))
   }
 })

@@ -95,6 +95,7 @@ describe("L1 through a provider", () => {
         nextNonce: l1.nextNonce,
         pendingNonce: l1.pendingNonce,
         balance: l1.balance,
+        payee: l1.payee,
         gasMarket: l1.gasMarket
       }
       // The first question also asks for the state update in office.
