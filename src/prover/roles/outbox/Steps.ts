@@ -67,12 +67,18 @@ const send = (sender: Sender, round: Round, { activity }: StepOf<"Send">): Perfo
 }
 
 /** Signs and stores another variant. The next round sends it. */
-const sign = Effect.fnUntraced(function*(sender: Sender, { flight }: Round, step: StepOf<"Sign">) {
+const sign = Effect.fnUntraced(function*(sender: Sender, round: Round, step: StepOf<"Sign">) {
+  const { flight } = round
   const { l1, memory: { refusals }, store } = sender
   const { because, fees, gas, undo } = step
   const { call, outgoing: { cancelled, id, kind, newest, nonce, state, subject }, refused } = flight
   // L1 may have included the transaction after the facts were read, and so refuse its call as done.
   if (undo && (yield* l1.nextNonce) > nonce) return
+  // If L1 refuses each replacement, no round ends with a wait until the offers have reached a limit.
+  if (refused !== undefined && flight.waiting !== undefined) {
+    const held = { _tag: "TransactionRefused", reason: refused.reason } as const
+    yield* wait(sender, round, { _tag: "Waiting", subject, undone: cancelled, held })
+  }
   const signing = undo ? l1.cancel(newest, fees) : l1.resign(newest, gas, fees)
   const { hash, raw } = yield* awaitSignature(sender, subject, signing)
   // A provider could invent a reorganisation, take this signature, and then deny the reorganisation.

@@ -537,6 +537,9 @@ describe("ND-3: the hot account", () => {
       const outbox = yield* Effect.provideService(anotherOutbox(), L1, { ...l1, send })
       yield* outbox.offer(intentOf(yield* calls.claim))
       yield* Ref.set(gasPrice, 3n * gwei)
+      // The refusal shows while the node still raises its offer.
+      yield* bringForward(outbox, Effect.map(stored, ([{ variants }]) => variants.length > 2), 900)
+      assert.deepStrictEqual((yield* outbox.last).held, { _tag: "TransactionRefused", reason })
       yield* bringForward(outbox, Effect.map(outbox.alarms, (codes) => codes.includes("TransactionRefused")), 900)
       assert.deepStrictEqual((yield* outbox.last).held, { _tag: "TransactionRefused", reason })
 
