@@ -23,6 +23,8 @@ export class Alarm extends Schema.Class<Alarm>("lignum/Alarm")({
   hosts: Schema.optionalKey(Schema.Array(Schema.String)),
   /** Set if those hosts lack a dependency, and others do all the work that needs it. */
   isCovered: Schema.optionalKey(Schema.Boolean),
+  /** Set if the probe of one of those hosts fails, too. */
+  isProbed: Schema.optionalKey(Schema.Boolean),
   ...Speaker.fields
 }) {
   get severity(): Severity {

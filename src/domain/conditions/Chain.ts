@@ -26,7 +26,7 @@ export const chainConditions = {
     expires: "330 seconds",
     meaning: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds " +
       "(ten minutes on a development chain without steady blocks). " +
-      "The node proves the blocks that it knows, and settles nothing.",
+      "The node proves the blocks that it knows, and settles nothing unless another of its hosts has L1.",
     facts: { reason: Schema.String },
     message: ({ reason }) => reason,
     cure: (_, { self }) => `Check the L1 provider and its limits, or configure another one. The ${self} keeps asking.`

@@ -14,6 +14,7 @@ export type Dependency = typeof Dependency.Type
 
 const outages: Readonly<Partial<Record<Code, Dependency>>> = {
   L1Unavailable: "L1",
+  L1Unreadable: "L1",
   LedgerUnavailable: "the ledger",
   PeersUnreachable: "its peers",
   SignatureMissing: "the signer",

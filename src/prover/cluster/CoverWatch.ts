@@ -3,15 +3,16 @@
  */
 import { Effect, Option, Schedule, Stream } from "effect"
 import type { Alarm } from "../../domain/Alarm.ts"
-import type { Dependency } from "../../domain/conditions/Dependencies.ts"
+import { type Dependency, outageIn } from "../../domain/conditions/Dependencies.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { standIns } from "../jobs/HostChoice.ts"
 import { Jobs, type HostView } from "../jobs/Jobs.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
+import { failingIn } from "../roles/pool/WorkerAlarm.ts"
 import { roleNames } from "../rpc/RoleTransport.ts"
 import { RoleLeases } from "../store/RoleLeases.ts"
 import { type Dependencies, lacksOf, roleNeeds } from "./Relief.ts"
-import { ShowCover } from "./SharedAlarms.ts"
+import { MarkOutages } from "./SharedAlarms.ts"
 
 const interval = "5 seconds"
 
@@ -19,8 +20,8 @@ const interval = "5 seconds"
 const holdsUpJobs = (host: string, dependency: Dependency, hosts: ReadonlyArray<HostView>, alarms: ReadonlyArray<Alarm>): boolean => {
   const can = hosts.find(({ name }) => name === host)?.can
   const isNeeded = dependency === "its disk" || dependency === "the proving service" || can?.lacks?.includes(dependency)
-  const lacking = hosts.map(({ name }) => name).filter((name) => lacksOf(name, alarms).includes(dependency))
-  return isNeeded === true && standIns(host, hosts, lacking) === 0
+  const failing = alarms.flatMap((alarm) => outageIn(alarm.cause) === "the proving service" ? alarm.hosts ?? [] : failingIn(alarm))
+  return isNeeded === true && (can?.isStuck === true || standIns(host, hosts, failing) === 0)
 }
 
 const coveredOutages = Effect.fnUntraced(function*(
@@ -37,9 +38,10 @@ const coveredOutages = Effect.fnUntraced(function*(
 /** Runs for ever. It reads the database only while the host lacks something. */
 export const watchCover: Effect.Effect<void, never, Alarms | Jobs | RoleLeases> = Effect.gen(function*() {
   const { name } = yield* ProvingHost
+  const mark = yield* MarkOutages
   const coverDuring = (alarms: ReadonlyArray<Alarm>): Stream.Stream<Dependencies, never, Jobs | RoleLeases> =>
     lacksOf(name, alarms).length === 0
       ? Stream.succeed([])
       : Stream.fromEffectSchedule(coveredOutages(name, alarms), Schedule.spaced(interval))
-  yield* (yield* Alarms).changes.pipe(Stream.switchMap(coverDuring), Stream.changes, Stream.runForEach(yield* ShowCover))
+  yield* (yield* Alarms).changes.pipe(Stream.switchMap(coverDuring), Stream.changes, Stream.runForEach((covered) => mark("isCovered", covered)))
 })

@@ -14,6 +14,18 @@ const doubtLasts = { first: "5 minutes", longest: "4 hours" } as const
 /** A takeover was in vain if the host has the alarm within this time. */
 const trialTime = 15 * 60_000
 
+/** An outage is over for good once no host has had its alarm for this time. */
+const calmTime = 5 * 60_000
+
+export interface Sight {
+  /** Whether this host has an alarm about the dependency. */
+  readonly hasAlarm: boolean
+  /** Whether its probe has failed. */
+  readonly hasFailed: boolean
+  /** Whether any host has such an alarm. */
+  readonly isSuspect: boolean
+}
+
 interface Outage {
   readonly isHidden: boolean
   readonly isOver: boolean
@@ -23,6 +35,7 @@ interface Outage {
 export class Doubts {
   readonly #vainTakeovers = new Streaks()
   readonly #takenAt = new Map<Dependency, number>()
+  readonly #suspectAt = new Map<Dependency, number>()
   readonly #outages = new Map<Dependency, Outage>()
 
   /** Notes that the host has taken a role, because its holder lacked this dependency. */
@@ -30,8 +43,9 @@ export class Doubts {
     this.#takenAt.set(dependency, now)
   }
 
-  /** Notes whether the host has an alarm about a dependency, and whether its probe has failed. */
-  saw(dependency: Dependency, { hasAlarm, hasFailed }: Record<"hasAlarm" | "hasFailed", boolean>, now: number): void {
+  saw(dependency: Dependency, { hasAlarm, hasFailed, isSuspect }: Sight, now: number): void {
+    if (isSuspect) this.#suspectAt.set(dependency, now)
+    else if (now - (this.#suspectAt.get(dependency) ?? now) >= calmTime) this.#outages.delete(dependency)
     const last = this.#outages.get(dependency)
     if (last?.isOver === false) {
       this.#outages.set(dependency, { ...last, isOver: !hasAlarm, seenAt: now })

@@ -13,7 +13,8 @@ import { RoleLeases } from "../store/RoleLeases.ts"
 import { ControlHost, takeOver } from "./ControlRoles.ts"
 import { Doubts } from "./Doubts.ts"
 import type { Probes } from "./Probes.ts"
-import { type Dependencies, gainOfMove, guardsOf, lacksOf, type Standing, suspectsIn } from "./Relief.ts"
+import { type Dependencies, gainOfMove, guardsOf, lacksOf, probedOutagesOf, type Standing, suspectsIn } from "./Relief.ts"
+import { MarkOutages } from "./SharedAlarms.ts"
 
 const interval = "15 seconds"
 
@@ -32,6 +33,7 @@ export const watchForRelief = Effect.fnUntraced(function*(
   const alarms = yield* Alarms
   const leases = yield* RoleLeases
   const { name } = yield* ControlHost
+  const mark = yield* MarkOutages
   const doubts = new Doubts()
   const gainingLooks = new Map<RoleName, number>()
   let failed: Dependencies = []
@@ -43,8 +45,11 @@ export const watchForRelief = Effect.fnUntraced(function*(
     return found !== undefined
   })
 
-  const consider = Effect.fnUntraced(function*(role: RoleName, active: ReadonlyArray<Alarm>, own: Standing) {
+  const consider = Effect.fnUntraced(function*(role: RoleName, active: ReadonlyArray<Alarm>, doubted: Dependencies) {
     const holder = Option.getOrUndefined(yield* leases.holder(role))?.host ?? name
+    const { guards, lacks } = standingOf(name, active)
+    const unsure = Array.difference(doubted, probedOutagesOf(holder, active))
+    const own = { guards, lacks: [...lacks, ...failed, ...unsure] }
     const gain = holder === name ? [] : gainOfMove(role, standingOf(holder, active), own)
     const looks = gain.length === 0 ? 0 : (gainingLooks.get(role) ?? 0) + 1
     gainingLooks.set(role, looks % looksToMove)
@@ -55,16 +60,17 @@ export const watchForRelief = Effect.fnUntraced(function*(
 
   const look = Effect.gen(function*() {
     const active = yield* activeAlarms
-    const { guards, lacks } = standingOf(name, active)
+    const lacks = lacksOf(name, active)
     const suspects = Array.union(suspectsIn(active), failed)
     failed = yield* Effect.filter(suspects, (dependency) => fails(dependency, lacks), { concurrency: "unbounded" })
+    yield* mark("isProbed", failed)
     const now = yield* uptime
     for (const each of Dependency.literals) {
-      doubts.saw(each, { hasAlarm: lacks.includes(each), hasFailed: failed.includes(each) }, now)
+      doubts.saw(each, { hasAlarm: lacks.includes(each), hasFailed: failed.includes(each), isSuspect: suspects.includes(each) }, now)
     }
     if (suspects.length === 0) return gainingLooks.clear()
     const doubted = Dependency.literals.filter((each) => doubts.doubts(each, now))
-    for (const role of roleNames) yield* consider(role, active, { guards, lacks: [...lacks, ...failed, ...doubted] })
+    for (const role of roleNames) yield* consider(role, active, doubted)
   })
 
   yield* Effect.repeat(look, Schedule.spaced(interval))

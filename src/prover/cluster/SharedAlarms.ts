@@ -26,7 +26,7 @@ interface HostAlarm {
 }
 
 const sameAlarms = (left: ReadonlyArray<Alarm>, right: ReadonlyArray<Alarm>): boolean =>
-  left.length === right.length && left.every(({ message }, i) => message === right[i]!.message)
+  left.length === right.length && left.every(({ isProbed, message }, i) => message === right[i]!.message && isProbed === right[i]!.isProbed)
 
 const from = (host: string, alarms: ReadonlyArray<Alarm>): ReadonlyArray<HostAlarm> => alarms.map((alarm) => ({ host, alarm }))
 
@@ -34,18 +34,30 @@ const from = (host: string, alarms: ReadonlyArray<Alarm>): ReadonlyArray<HostAla
 const united = (own: ReadonlyArray<HostAlarm>, others: ReadonlyArray<HostAlarm>): ReadonlyArray<Alarm> => {
   const oldestFirst = [...own, ...others].sort((left, right) => left.alarm.since - right.alarm.since)
   return Object.values(Array.groupBy(oldestFirst, ({ alarm }) => alarm.message)).map((same) => {
-    const isCovered = same.every(({ alarm }) => alarm.isCovered === true)
-    return new Alarm({ ...Struct.omit(same[0].alarm, ["isCovered"]), hosts: same.map(({ host }) => host).sort(), ...isCovered && { isCovered } })
+    const has = (mark: Mark) => same[mark === "isCovered" ? "every" : "some"](({ alarm }) => alarm[mark] === true)
+    return withMarks(same[0].alarm, has, { hosts: same.map(({ host }) => host).sort() })
   })
 }
 
-/** Marks this host's alarms about the dependencies for which other hosts stand in (`CoverWatch.ts`). */
-export const ShowCover = Context.Reference<(covered: ReadonlyArray<Dependency>) => Effect.Effect<void>>("lignum/ShowCover", {
+type Mark = "isCovered" | "isProbed"
+
+/** Sets a mark on this host's alarms about some dependencies, and clears it on the others. */
+export const MarkOutages = Context.Reference<(mark: Mark, of: ReadonlyArray<Dependency>) => Effect.Effect<void>>("lignum/MarkOutages", {
   defaultValue: () => () => Effect.void
 })
 
-const marked = (alarms: ReadonlyArray<Alarm>, covered: ReadonlyArray<Dependency | undefined>): ReadonlyArray<Alarm> =>
-  alarms.map((alarm) => covered.includes(outageIn(alarm.cause)) ? new Alarm({ ...alarm, isCovered: true }) : alarm)
+type Marks = Readonly<Record<Mark, ReadonlyArray<Dependency | undefined>>>
+
+const withMarks = (alarm: Alarm, has: (mark: Mark) => boolean, more: Partial<Pick<Alarm, "hosts">> = {}): Alarm =>
+  new Alarm({
+    ...Struct.omit(alarm, ["isCovered", "isProbed"]),
+    ...more,
+    ...has("isCovered") && { isCovered: true },
+    ...has("isProbed") && { isProbed: true }
+  })
+
+const marked = (alarms: ReadonlyArray<Alarm>, marks: Marks): ReadonlyArray<Alarm> =>
+  alarms.map((alarm) => withMarks(alarm, (mark) => marks[mark].includes(outageIn(alarm.cause))))
 
 /** How often a host repeats its alarms. They are dropped after three intervals of silence. */
 export const usualInterval = Duration.seconds(10)
@@ -55,8 +67,8 @@ export const layer = (host: string, interval: Duration.Duration = usualInterval)
     Effect.gen(function*() {
       const { commit, news, now, read, sql } = yield* Database
       const own = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
-      const covered = yield* SubscriptionRef.make<ReadonlyArray<Dependency>>([])
-      const ownAlarms = Stream.zipLatestWith(own.changes, SubscriptionRef.changes(covered), marked)
+      const marks = yield* SubscriptionRef.make<Marks>({ isCovered: [], isProbed: [] })
+      const ownAlarms = Stream.zipLatestWith(own.changes, Stream.changes(SubscriptionRef.changes(marks)), marked)
       yield* Effect.orDie(read(createTable(sql`CREATE TABLE IF NOT EXISTS host_alarms (host TEXT PRIMARY KEY, body TEXT NOT NULL, said_at FLOAT8 NOT NULL)`)))
 
       /** Two hosts with one name would overwrite each other's alarms, so the superseded one uses another row. */
@@ -93,6 +105,8 @@ export const layer = (host: string, interval: Duration.Duration = usualInterval)
 
       const all = Stream.zipLatestWith(ownAlarms, SubscriptionRef.changes(others), (here, there) => united(from(host, here), there))
       const changes = Stream.changesWith(all, sameAlarms)
-      return Context.make(Alarms, { ...own, changes }).pipe(Context.add(ShowCover, (now) => SubscriptionRef.set(covered, now)))
+      return Context.make(Alarms, { ...own, changes }).pipe(
+        Context.add(MarkOutages, (mark, of) => SubscriptionRef.update(marks, (all) => ({ ...all, [mark]: of })))
+      )
     })
   )

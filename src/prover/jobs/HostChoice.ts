@@ -21,6 +21,8 @@ export interface OpenJob extends Pick<JobSpec, "kind" | "priority" | "requires" 
   readonly troubles: number
   /** By session, its attempts that failed or were returned. */
   readonly failures?: ReadonlyMap<string, number>
+  /** The same without the returned ones. */
+  readonly ownFailures?: ReadonlyMap<string, number>
 }
 
 export interface OtherHost extends Pick<HostView, "can" | "draining"> {
@@ -73,21 +75,22 @@ export const standsAside = (
   job: Pick<JobSpec, "kind" | "requires" | "size">
 ): boolean => isHeldUp(can, job) && others.some((other) => proves(other) && canDo(other.can, job) && !isHeldUp(other.can, job))
 
-/** The number of other hosts that can do all that one can, apart from the `failing` ones. */
+/** Whether a host is worth leaving a job to, after so many failures of its prover at it. */
+export const isWorthATry = (failures: number = 0): boolean => failures < mostTroubles
+
+/** The number of other hosts that can do all that one can, lack nothing, and are not among the `failing` ones. */
 export const standIns = (own: string, hosts: ReadonlyArray<HostView>, failing: ReadonlyArray<string | undefined>): number => {
   const { proofSystems = [], sizes = [] } = hosts.find(({ name }) => name === own)?.can ?? {}
   return hosts.filter((host) =>
-    host.name !== own && !failing.includes(host.name) && proves(host) &&
+    host.name !== own && !failing.includes(host.name) && proves(host) && !host.can.lacks?.length &&
     sizes.every((size) => host.can.sizes.includes(size)) &&
     proofSystems.every((system) => host.can.proofSystems.includes(system))
   ).length
 }
 
 /** The hosts without those that stand aside. */
-export const workingHosts = (hosts: ReadonlyArray<HostView>): ReadonlyArray<HostView> => {
-  const lacking = hosts.filter(({ can: { lacks = [] } }) => lacks.length > 0).map(({ name }) => name)
-  return hosts.filter(({ name }) => !lacking.includes(name) || standIns(name, hosts, lacking) === 0)
-}
+export const workingHosts = (hosts: ReadonlyArray<HostView>): ReadonlyArray<HostView> =>
+  hosts.filter(({ can, name }) => !can.lacks?.length || standIns(name, hosts, []) === 0)
 
 /** What a host can begin at once. A job beyond that would wait in it, while another host may be free. */
 export interface Room {
@@ -139,11 +142,14 @@ const leaves = ({ can }: FreeHost, vacancies: Map<OtherHost, number>, job: OpenJ
   return true
 }
 
+const promisingFor = (job: OpenJob, hosts: ReadonlyArray<OtherHost>): ReadonlyArray<OtherHost> =>
+  hosts.filter(({ session }) => isWorthATry(job.ownFailures?.get(session)))
+
 /** A broken host is always free, so it would use up the attempts of a job that a sound host could do. */
 const failsMore = ({ can, session }: FreeHost, others: ReadonlyArray<OtherHost>, job: OpenJob): boolean => {
   const own = job.failures?.get(session) ?? 0
   const doesBetter = (other: OtherHost): boolean =>
-    proves(other) && canDo(other.can, job) && !standsAside(other.can, [{ can, draining: false }, ...others], job) &&
+    proves(other) && canDo(other.can, job) && !standsAside(other.can, promisingFor(job, [{ can, session, draining: false }, ...others]), job) &&
     (job.failures?.get(other.session) ?? 0) < own
   return own >= mostTroubles && others.some(doesBetter)
 }
@@ -153,7 +159,7 @@ export const chooseJobs = <J extends OpenJob>(me: FreeHost, others: ReadonlyArra
   const held = Map.groupBy(jobs, ({ holder }) => holder)
   const vacancies = new Map(others.map((host) => [host, freeWorkers(host.can, held.get(host.session) ?? [])]))
   const isChosen = (job: J): boolean => {
-    if (standsAside(me.can, others, job) || failsMore(me, others, job)) return false
+    if (standsAside(me.can, promisingFor(job, others), job) || failsMore(me, others, job)) return false
     if (job.holder === undefined) return !leaves(me, vacancies, job)
     const holder = others.find(({ session }) => session === job.holder)
     return holder !== undefined && takesOver(me, holder.can, job)

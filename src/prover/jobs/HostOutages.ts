@@ -8,13 +8,13 @@
  * Example: A waits 30 seconds for the file of block 7, and B takes the job. If B waits too, the job stays with B, and
  * nothing counts against it. A takes other blocks again when its download succeeds.
  */
-import { Array, Deferred, Effect, Exit, Fiber, FiberHandle, Option, Schema, Scope, Stream } from "effect"
+import { Array, Deferred, Effect, Equal, Exit, Fiber, FiberHandle, Option, Schema, Scope, Stream } from "effect"
 import { type Condition, explainCondition } from "../../domain/Condition.ts"
 import { type Dependency, outageIn } from "../../domain/conditions/Dependencies.ts"
 import { OnLastingFailure } from "../../platform/telemetry/Retry.ts"
 import { type FetchWitnessFile, WitnessFiles } from "../../proofs/WitnessFile.ts"
-import { standsAside } from "./HostChoice.ts"
-import type { Host, Jobs, JobSpec, Lease } from "./Jobs.ts"
+import { isWorthATry, standsAside } from "./HostChoice.ts"
+import type { Capabilities, Host, Jobs, JobSpec, Lease } from "./Jobs.ts"
 
 /** The job waits for something that another host has. */
 export class JobHandedOver extends Schema.TaggedError<JobHandedOver>()("JobHandedOver", { reason: Schema.String }) {}
@@ -25,11 +25,13 @@ const downloadLingers = "4 minutes"
 /** For how long a refusal of the proving service holds. Only an order can show that the service is back. */
 const refusalHolds = "4 minutes"
 
+export type Lacking = Pick<Capabilities, "isStuck" | "lacks">
+
 interface Parts {
   readonly host: Pick<Host, "name" | "resumed">
   readonly jobs: Jobs["Service"]
   /** Is called before any job leaves. */
-  readonly announce: (lacks: ReadonlyArray<Dependency>) => Effect.Effect<void>
+  readonly announce: (lacking: Lacking) => Effect.Effect<void>
 }
 
 export interface HostOutages {
@@ -47,17 +49,25 @@ export const makeHostOutages = Effect.fnUntraced(function*(
   const byWaiter = new Map<object, Dependency>()
   const lacks = (): ReadonlyArray<Dependency> => Array.dedupe(byWaiter.values()).sort()
 
-  const note = (waiter: object, dependency: Dependency | undefined): Effect.Effect<void> =>
+  const stuck = new Set<object>()
+  const lacking = (): Lacking => ({ ...byWaiter.size > 0 && { lacks: lacks() }, ...stuck.size > 0 && { isStuck: true } })
+
+  const note = (waiter: object, dependency: Dependency | undefined, keepsJob: boolean = false): Effect.Effect<void> =>
     Effect.suspend(() => {
-      const before = lacks().join()
+      const before = lacking()
+      if (keepsJob) stuck.add(waiter)
+      else stuck.delete(waiter)
       if (dependency === undefined) byWaiter.delete(waiter)
       else byWaiter.set(waiter, dependency)
-      return lacks().join() === before ? Effect.void : announce(lacks())
+      return Equal.equals(lacking(), before) ? Effect.void : announce(lacking())
     })
 
-  const hasStandIn = Effect.fnUntraced(function*(spec: JobSpec) {
+  const hasStandIn = Effect.fnUntraced(function*(spec: JobSpec, dependency: Dependency) {
     const hosts = Option.getOrUndefined(yield* Stream.runHead(jobs.changes))?.hosts ?? []
-    return standsAside({ lacks: lacks() }, hosts.filter(({ name }) => name !== host.name), spec)
+    const attempts = Option.getOrUndefined(yield* jobs.get(spec.id))?.attempts ?? []
+    const failuresOf = (name: string): number => attempts.filter((each) => each.host === name && each.outcome === "failed").length
+    const others = hosts.filter(({ name }) => name !== host.name && isWorthATry(failuresOf(name)))
+    return standsAside({ lacks: [dependency] }, others, spec)
   })
 
   const fetchFor = (lease: Lease, leave: Deferred.Deferred<never, JobHandedOver>) => (fetch: FetchWitnessFile): FetchWitnessFile =>
@@ -66,9 +76,12 @@ export const makeHostOutages = Effect.fnUntraced(function*(
       const close = Scope.close(scope, Exit.void)
       let hasWaited = false
       const hear = Effect.fnUntraced(function*(condition: Condition) {
+        const dependency = outageIn(condition)
+        if (dependency === undefined) return
         hasWaited = true
-        yield* note(scope, outageIn(condition))
-        if (!(yield* hasStandIn(lease.spec))) return
+        const keepsJob = !(yield* hasStandIn(lease.spec, dependency))
+        yield* note(scope, dependency, keepsJob)
+        if (keepsJob) return
         yield* Deferred.fail(leave, new JobHandedOver({ reason: explainCondition(condition) }))
       })
       const download = yield* fetch(header, file).pipe(

@@ -94,7 +94,9 @@ export const Capabilities = Schema.Struct({
   /** Its usual milliseconds for each class of jobs that it has timed (`JobTimes.ts`). */
   times: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite.check(Schema.isGreaterThan(0)))),
   /** The dependencies for which its jobs have waited long enough to raise an alarm (`HostOutages.ts`). */
-  lacks: Schema.optionalKey(Schema.Array(Schema.String))
+  lacks: Schema.optionalKey(Schema.Array(Schema.String)),
+  /** Set while it keeps such a job, because no other host can do it. */
+  isStuck: Schema.optionalKey(Schema.Boolean)
 })
 export type Capabilities = typeof Capabilities.Type
 

@@ -18,7 +18,7 @@ import { Purse } from "../../proofs/Purse.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { Purchases } from "../store/Purchases.ts"
 import { type FailedAttempt, type Health, healthy, HostHealth } from "./HostHealth.ts"
-import { type JobHandedOver, makeHostOutages } from "./HostOutages.ts"
+import { type JobHandedOver, type Lacking, makeHostOutages } from "./HostOutages.ts"
 import { HostProvers } from "./HostProvers.ts"
 import { purseOf } from "./JobPurse.ts"
 import { farewell, type Revocation } from "./HostSession.ts"
@@ -85,12 +85,12 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
       const host = yield* jobs.host({ name, can: provers.can })
       /** Why each attempt would be interrupted. A command hears of it after the attempt's fiber has ended. */
       const endings = new Map<string, { reason: CancelReason }>()
-      let lacking: Pick<Capabilities, "lacks"> = {}
+      let lacking: Lacking = {}
       const announce = Effect.suspend(() => host.resize({ ...provers.can, ...lacking }))
       const outages = yield* makeHostOutages({
         host,
         jobs,
-        announce: (lacks) => Effect.andThen(Effect.sync(() => lacking = lacks.length === 0 ? {} : { lacks }), announce)
+        announce: (now) => Effect.andThen(Effect.sync(() => lacking = now), announce)
       })
       const inHand = yield* FiberMap.make<string, void, never>()
       const restarts = new Restarts()

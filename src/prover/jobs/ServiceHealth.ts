@@ -22,7 +22,7 @@ export interface Refused {
   /** The job's consecutive refusals on this host. */
   readonly refusals: number
   readonly isJobAtFault: boolean
-  /** Whether the service has refused this kind of proof for long enough to raise an alarm. */
+  /** Whether the service has refused several jobs of this kind, for long enough to raise an alarm. */
   readonly isDown: boolean
 }
 
@@ -51,9 +51,9 @@ export class ServiceHealth {
     yield* observeIfWatched(sourceFor(id), isJobAtFault ? undefined : { ...failing, ...counts && { subject } }, sample)
     // Peers may overtake every job before its second attempt, so each kind of proof is watched, too.
     yield* observeIfWatched(sourceFor(kind), isJobAtFault ? undefined : failing, sample)
-    if (isJobAtFault) this.#refusalsOfKind.end(kind)
-    const lasted = isJobAtFault ? 0 : ended - this.#refusalsOfKind.extend(kind, ended).since
-    return { refusals: count, isJobAtFault, isDown: lasted >= Duration.toMillis(timesOf(failing).after) }
+    const ofKind = this.#refusalsOfKind.extend(kind, ended)
+    const hasLasted = ended - ofKind.since >= Duration.toMillis(timesOf(failing).after)
+    return { refusals: count, isJobAtFault, isDown: hasLasted && ofKind.count > count }
   })
 
   readonly succeeded = Effect.fnUntraced(function*(this: ServiceHealth, { id, kind }: JobSpec, began: number) {

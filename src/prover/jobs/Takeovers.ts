@@ -39,7 +39,8 @@ const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
   const rows = yield* sql<OpenRow>`SELECT ${specColumns(sql)}, attempts, troubles, CAST(seq AS float8) AS position,
     CASE WHEN state = 'running' THEN session END AS holder, CAST(${yield* database.now} - coalesce((${begun}), submitted_at) AS float8) AS age
     FROM jobs WHERE state = 'ready' OR state = 'running' ORDER BY priority DESC, seq LIMIT ${mostOpen}`
-  const failed = yield* sql<{ job: string; session: string; count: number }>`SELECT a.job, a.session, CAST(count(*) AS INTEGER) AS count
+  const failed = yield* sql<{ job: string; session: string; count: number; own: number }>`SELECT a.job, a.session,
+      CAST(count(*) AS INTEGER) AS count, CAST(count(*) FILTER (WHERE a.outcome = 'failed') AS INTEGER) AS own
     FROM jobs j JOIN job_attempts a ON a.job = j.id
     WHERE (j.state = 'ready' OR j.state = 'running') AND a.number > j.forgiven AND a.outcome IN ('failed', 'returned')
     GROUP BY a.job, a.session`
@@ -48,6 +49,7 @@ const openJobs = Effect.fnUntraced(function*(database: Database["Service"]) {
     ...row,
     holder: holder ?? undefined,
     failures: new Map(failuresOf.get(row.id)?.map(({ count, session }) => [session, count])),
+    ownFailures: new Map(failuresOf.get(row.id)?.map(({ own, session }) => [session, own])),
     size: size as JobSize,
     requires: { proofSystem: proof_system, cores, memory }
   }))

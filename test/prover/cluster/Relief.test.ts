@@ -16,6 +16,7 @@ describe("ND-4: a role", () => {
   it("moves for what it needs, also if both hosts lack something else", () => {
     expect(gain("proof-exchange", on(noL1, "a"), on(noPeers, "a", "b"))).toEqual(["L1"])
     expect(gain("settler", on(noSigner, "a"), on(noPeers, "b"))).toEqual(["the signer"])
+    expect(gain("settler", on({ _tag: "L1Unreadable", reason: "no events" }, "a"))).toEqual(["L1"])
     expect(gain("tree-planner", on(noSigner, "a"))).toEqual([])
   })
 
@@ -42,13 +43,21 @@ describe("ND-4: after an outage, a host", () => {
   const minute = 60_000
   /** The minutes for which it doubts its probe after an alarm of one minute. */
   const doubtAfter = (doubts, begins, hasFailed) => {
-    doubts.saw("L1", { hasAlarm: true, hasFailed }, begins * minute)
-    doubts.saw("L1", { hasAlarm: false, hasFailed: false }, (begins + 1) * minute)
+    doubts.saw("L1", { hasAlarm: true, hasFailed, isSuspect: true }, begins * minute)
+    doubts.saw("L1", { hasAlarm: false, hasFailed: false, isSuspect: true }, (begins + 1) * minute)
     return Array.from({ length: 500 }).findIndex((_, minutes) => !doubts.doubts("L1", (begins + 1 + minutes) * minute))
   }
 
   it("trusts a probe that has shown it", () => {
     expect(doubtAfter(new Doubts(), 0, true)).toBe(0)
+  })
+
+  it("trusts its probe again once no host has had the alarm for five minutes", () => {
+    const doubts = new Doubts()
+    doubts.tookOver("L1", 0)
+    expect(doubtAfter(doubts, 2, false)).toBe(20)
+    doubts.saw("L1", { hasAlarm: false, hasFailed: false, isSuspect: false }, 8 * minute)
+    expect(doubts.doubts("L1", 8 * minute)).toBe(false)
   })
 
   it("doubts a probe that has missed it, and longer after each takeover in vain", () => {

@@ -34,12 +34,13 @@ const startHost = Effect.fnUntraced(function*(name, lacks?) {
   const alarms = Context.get(yield* Layer.build(Layer.fresh(Alarms.layer)), Alarms)
   const workers = new Workers(1)
   const codes = Effect.map(Stream.runHead(alarms.changes), ({ value }) => value.map(({ cause }) => cause._tag))
-  const host = { lacks, download: 0, files: 0, proven: [], workers, codes }
+  const host = { lacks, download: 0, files: 0, proven: [], workers, codes, fails: () => false }
   const needing = (...dependencies) => Effect.suspend(() => dependencies.includes(host.lacks) ? outages[host.lacks].error : Effect.void)
   const keepFile = Effect.acquireRelease(Effect.sync(() => host.files++), () => Effect.sync(() => host.files--))
   const fetch = () => needing("the ledger", "its disk").pipe(despiteOutages("file"), Effect.andThen(keepFile), Effect.andThen(Effect.sleep(host.download)))
   const proveBlock = Effect.fnUntraced(function*({ header }) {
     yield* Effect.andThen(witnessFile({ header, file: {} }), needing("the proving service"))
+    if (host.fails(header.number)) return yield* Effect.delay(host.failure, "5 seconds")
     yield* Effect.sleep("1 minute")
     host.proven.push(header.number)
     return proofOf(header.number)
@@ -100,6 +101,25 @@ for (const [dependency, { code }] of Object.entries(outages)) {
     })
   })
 }
+
+test("ND-4: a job waits for its host's disk if the only other prover is broken", function*() {
+  const hosts = [yield* startHost("a", "its disk"), yield* startHost("b")]
+  Object.assign(hosts[1], { fails: () => true, failure: new ProvingFailed({ subject: "it", reason: "it crashed", retry: true }) })
+  yield* pass(60)
+  const [job] = yield* submit(1)
+  yield* pass(900)
+  expect(yield* attemptsAt(job)).toEqual(["a returned", "b failed", "b failed", "a running"])
+  expect((yield* view).hosts[0].can.isStuck).toBe(true)
+})
+
+test("ND-4: no host stands aside because the service refuses one block", function*() {
+  const hosts = [yield* startHost("a"), yield* startHost("b")]
+  for (const host of hosts) Object.assign(host, { fails: (block) => block === 1, failure: outages["the proving service"].error })
+  yield* pass(60)
+  yield* submit(1)
+  yield* pass(180)
+  expect((yield* view).hosts.map(({ can }) => can.lacks)).toEqual([undefined, undefined])
+})
 
 test("ND-4: the wait for an outage makes no host seem slow", function*() {
   const host = yield* startHost("a", "its disk")

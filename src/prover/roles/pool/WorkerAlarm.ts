@@ -15,7 +15,7 @@ import { ProvingHost, type WorkerStatus } from "../../jobs/ProvingWorker.ts"
 const failuresToAlarm = 5
 
 /** A cluster shows the same alarm of several hosts as one, with the facts of the first. */
-const failingIn = ({ cause, hosts }: Alarm): ReadonlyArray<string | undefined> => {
+export const failingIn = ({ cause, hosts }: Alarm): ReadonlyArray<string | undefined> => {
   return cause._tag === "ProverFailing" ? hosts ?? [cause.host] : []
 }
 

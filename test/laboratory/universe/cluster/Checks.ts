@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import { transactionOf } from "../../../../src/laboratory/ModelTransaction.ts"
 import { lacksOf, roleNeeds } from "../../../../src/prover/cluster/Relief.ts"
-import { endOf } from "../Plan.ts"
+import { endOf, isActive } from "../Plan.ts"
 import { controls, proves } from "./Plan.ts"
 
 /** From an alarm until its work has moved. */
@@ -13,8 +13,11 @@ const movesWithin = 300
 /** The same, with the time until the alarm, and that of a proof and an update. */
 const settlesWithin = 90 + movesWithin + 210
 
-/** For so long after a fault, a host may still have its alarm, or doubt its probes. */
-const afterEffects = ({ how, lasts }) => how === "hidden" ? 330 + Math.max(300, 4 * lasts) : how === "slow" ? 0 : 300
+/** For so long after a fault, a host may still have its alarm. Beside another hidden fault, it may doubt its probes. */
+const afterEffects = ({ dependency, how, lasts }, active) => {
+  const isDoubted = how === "hidden" && active.some((other) => other.how === "hidden" && other.dependency === dependency)
+  return isDoubted ? 330 + Math.max(300, 4 * lasts) : how === "slow" ? 0 : 330
+}
 
 /** What may be done only once, whichever host does it. */
 export class Deeds {
@@ -59,6 +62,9 @@ export class Checks {
     const sound = this.#hosts.filter((host) => this.#isSound(host))
     const canWork = sound.some(({ kind }) => controls(kind)) && sound.some(({ kind }) => proves(kind))
     if (canWork) this.#limit("progress", `the tip stays at ${tip} beside sound hosts`, settlesWithin)
+    if (alarms.length > 0 && alarms.every(({ severity }) => severity === "warning")) {
+      this.#limit("silent stall", `the tip stays at ${tip} with only warnings`, settlesWithin)
+    }
     if (jobs.counts.quarantined > 0) journal.violate("quarantine", "an outage has quarantined a job")
     // A refusal of the proving service counts for ten minutes, unless the same host succeeds at that job.
     if (sound.length === this.#hosts.length) { for (const { message } of alarms) this.#limit("alarm without cause", message, 360) }
@@ -87,7 +93,8 @@ export class Checks {
 
   #isSound({ place }): boolean {
     const { journal: { now }, plan } = this.#run
-    return !plan.faults.some((fault) => fault.hosts.includes(place) && fault.at <= now && now < endOf(fault) + afterEffects(fault))
+    const active = plan.faults.filter((fault) => isActive(fault, now))
+    return !plan.faults.some((fault) => fault.hosts.includes(place) && fault.at <= now && now < endOf(fault) + afterEffects(fault, active))
   }
 
   #limit(invariant, fact: string, most: number): void {

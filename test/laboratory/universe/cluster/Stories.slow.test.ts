@@ -45,4 +45,14 @@ test("ND-4: a provider refuses the transactions of all hosts, and each host trie
   assert.lengthOf(secondsOf(log, /taking the settler over/).filter((second) => second < 1_860), 2)
 })
 
+test("ND-4: a host that doubts its probes still relieves one that is plainly cut off", async () => {
+  const log = await play({ faults: [outage("L1", [0, 1], "hidden", 1_000), { ...outage("L1", [0], "cut", 700), at: 1_100 }] })
+  assert.isNotEmpty(secondsOf(log, /BlocksSettled/).filter((second) => second > 1_200 && second < 1_600))
+})
+
+test("ND-5: two provers that lack different things are no cover for each other", async () => {
+  const log = await play({ hosts: ["both", "prover"], faults: [outage("its disk", [0]), outage("the ledger", [1])] })
+  assert.notMatch(log.findLast((line) => line.includes("ALARMS") && Number.parseFloat(line) < 760), /warning/)
+})
+
 test.each([9717, 9733])("ND-3, ND-4: seed %i violates no invariant", (seed) => play(clusterPlanOf(seed)))
