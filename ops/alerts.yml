@@ -303,7 +303,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds (ten minutes on a development chain without steady blocks). The node proves the blocks that it knows, and settles nothing."
+          summary: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds (ten minutes on a development chain without steady blocks). The node proves the blocks that it knows, and settles nothing unless another of its hosts has L1."
           description: "Check the L1 provider and its limits, or configure another one. The node keeps asking."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL1Unavailable
@@ -311,11 +311,19 @@ groups:
         labels:
           severity: blocking
         annotations:
-          summary: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds (ten minutes on a development chain without steady blocks). The node proves the blocks that it knows, and settles nothing."
+          summary: "L1 does not answer, refuses some kind of request, or shows no new block for 90 seconds (ten minutes on a development chain without steady blocks). The node proves the blocks that it knows, and settles nothing unless another of its hosts has L1."
           description: "Check the L1 provider and its limits, or configure another one. The node keeps asking."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumL1Unreadable
-        expr: "lignum_condition{code=\"L1Unreadable\"} == 1"
+        expr: "lignum_condition{code=\"L1Unreadable\",severity=\"warning\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "L1 does not show the contracts' events, shows events that this version does not know, or shows events that the contracts' state refutes. The program keeps its last view of L1."
+          description: "If the alarm blames the logs, add or configure another L1 provider. Otherwise check that the contracts' addresses are right and that this version of lignum is made for them."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumL1Unreadable
+        expr: "lignum_condition{code=\"L1Unreadable\",severity=\"blocking\"} == 1"
         labels:
           severity: blocking
         annotations:

@@ -16,7 +16,7 @@ describe("ND-4: a role", () => {
   it("moves for what it needs, also if both hosts lack something else", () => {
     expect(gain("proof-exchange", on(noL1, "a"), on(noPeers, "a", "b"))).toEqual(["L1"])
     expect(gain("settler", on(noSigner, "a"), on(noPeers, "b"))).toEqual(["the signer"])
-    expect(gain("settler", on({ _tag: "L1Unreadable", reason: "no events" }, "a"))).toEqual(["L1"])
+    expect(gain("settler", on({ _tag: "L1Unreadable", failure: "no events" }, "a"))).toEqual(["L1"])
     expect(gain("tree-planner", on(noSigner, "a"))).toEqual([])
   })
 
