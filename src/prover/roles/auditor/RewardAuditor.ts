@@ -204,12 +204,16 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       /** Whether the operator has asked for a claim that is not sent yet. */
       let isAsked = false
       const gasAccount = yield* makeGasAccountReader
+      /** An early claim is urgent only for a low account. Otherwise it waits for a new credit, so that a start costs no requests. */
+      let creditedAtStart: bigint | undefined
       /** Claims this node's credit if it is worth the gas or the operator asked for it, and returns the state of the claim. */
       const claim = Effect.fnUntraced(function*(seen: Rollup): Effect.fn.Return<Claiming, Failure, Fence> {
         const { block, own } = seen
         const claimable = own.credited - own.claimed
         if (claimable === 0n) isAsked = false
-        const needsBalance = claimable > 0n && (claimable < claimAtLeast || gasAccount.isLow())
+        creditedAtStart ??= own.credited
+        const mayClaimEarly = claimable < claimAtLeast && own.credited !== creditedAtStart
+        const needsBalance = claimable > 0n && (mayClaimEarly || gasAccount.isLow())
         const account = needsBalance ? yield* gasAccount.read(seen) : undefined
         const worth = isAsked ? null : claimWorth(claimable, { claimAtLeast, claimGasShare }, account)
         if (worth === undefined) return { _tag: "TooLittle", claimable, claimAtLeast }
