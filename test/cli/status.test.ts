@@ -86,8 +86,12 @@ describe("lignum status", () => {
 
   it("says which figures are unknown or outdated", () => {
     assert.match(textOf(startingState, 1_000, 120), /^profit +not known yet\nearnings +not known yet$/m)
-    const alarms = [{ ...state.node.alarms[0], code: "L1Unavailable" }]
-    assert.match(textOf({ ...state, node: { ...state.node, alarms } }, 0, 120), /the node knows without L1:\nchain /)
+    const withoutL1 = (severity) => {
+      const alarms = [{ ...state.node.alarms[0], code: "L1Unavailable", severity }]
+      return textOf({ ...state, node: { ...state.node, alarms } }, 0, 120)
+    }
+    assert.match(withoutL1("blocking"), /the node knows without L1:\nchain /)
+    assert.notInclude(withoutL1("warning"), "the node knows without", "other hosts have L1")
   })
 
   it("is told by the node that the phase is unknown, and that an audit was not possible", () => {

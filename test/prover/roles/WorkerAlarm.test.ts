@@ -5,7 +5,7 @@ import { Jobs } from "../../../src/prover/jobs/Jobs.ts"
 import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { watchWorker } from "../../../src/prover/roles/pool/WorkerAlarm.ts"
 
-const host = (name, keys = "a") => ({ name, draining: false, can: { proofSystems: [keys], sizes: ["small", "big"] } })
+const host = (name, keys = "a") => ({ name, draining: false, can: { slots: 1, proofSystems: [keys], sizes: ["small", "big"] } })
 const staying = (value) => Stream.concat(Stream.make(value), Stream.never)
 const failing = { _tag: "ProverFailing", failures: 5, failure: "no GPU", host: "second" }
 
