@@ -7,14 +7,19 @@ import {Base} from "./Base.sol";
 contract StandIn is DevelopmentOnly {}
 
 contract DevelopmentOnlyTest is Base {
-    function test_ST3_aStandInDeploysOnlyOnADevelopmentChain() public {
-        vm.chainId(1337);
-        this.deploy();
-        vm.chainId(31337);
-        this.deploy();
-        vm.chainId(1);
-        vm.expectRevert(abi.encodeWithSelector(DevelopmentOnly.ST3_DevelopmentOnly.selector, 1));
-        this.deploy();
+    function test_ST3_aStandInDeploysOnlyOnDevelopmentChainsAndTestnets() public {
+        uint24[4] memory allowed = [1337, 31337, 11155111, 560048];
+        for (uint256 i; i < allowed.length; ++i) {
+            vm.chainId(allowed[i]);
+            this.deploy();
+        }
+        // Ethereum, OP Mainnet, Holesky and Base Sepolia.
+        uint24[4] memory refused = [1, 10, 17000, 84532];
+        for (uint256 i; i < refused.length; ++i) {
+            vm.chainId(refused[i]);
+            vm.expectRevert(abi.encodeWithSelector(DevelopmentOnly.ST3_DevelopmentOnly.selector, refused[i]));
+            this.deploy();
+        }
     }
 
     function deploy() external {

@@ -22,7 +22,7 @@ import { successorParameters } from "./l1/contracts/DeploymentCheck.ts"
 import { WithBootstrap } from "./Multiaddress.ts"
 
 const ofUpgrade = [...successorParameters, "market.refunds", "market.leadTime"].map((name) => `rollup.parameters.${name}`)
-const onL1 = [...ofUpgrade, "proofSystems", "proving", "rollup.settlementGas"]
+const onL1 = [...ofUpgrade, "mockProofs", "proofSystems", "proving", "rollup.settlementGas"]
 const addresses = ["ledger.url", "bootstrap", "validators"]
 
 const encode = Schema.encodeSync(JoinFile)

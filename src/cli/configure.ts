@@ -28,13 +28,15 @@ import { cappedRates } from "../rollup/sources/RateCap.ts"
 import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
 import { reportSource } from "./check/source.ts"
+import { keyWarnings } from "./configure/keyWarnings.ts"
 import { previewDraft, withWorkerPrice } from "./configure/preview.ts"
 import { type Answers, askTeam, isYes, type Probes, questionFlags } from "./configure/questions.ts"
 import { decideSchedule } from "./configure/schedule.ts"
 import { confirm } from "./goOn.ts"
 import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
+import { consentToKeys, developmentKeysFlag, isNewMock, provideMock } from "./init/keyConsent.ts"
 import { expectNew, writeFiles } from "./init/newFiles.ts"
-import { InitStopped, type Step } from "./init/questions.ts"
+import { InitStopped, type ScopedStep, type Step } from "./init/questions.ts"
 import { toStderr } from "./log.ts"
 import { printLines, table } from "./output.ts"
 import { typedFlag } from "./typedFlag.ts"
@@ -50,6 +52,7 @@ const flags = {
     Argument.atLeast(1)
   ),
   ...questionFlags,
+  developmentKeys: developmentKeysFlag,
   finality: text(Shared.finality, "For an L2 without the tag \"finalized\": safe, latest or a depth in blocks", undefined),
   reserveDays: typedFlag("reserve-days", Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 365 }))).pipe(
     Flag.withDescription(`Days of prover fees to reserve for bounties and age bonuses (default ${usualReserveDays})`),
@@ -105,7 +108,7 @@ const expectValidator = Effect.fnUntraced(function*(file: string): Step<void> {
 
 /** The usual cure for a missing key folder is for provers, who get it from the team. */
 const expectKeys = Effect.fnUntraced(function*(folder: string): Step<void> {
-  const reason = `there is no folder ${folder}. Name your proof system's key folder, or rehearsal/stand-in to practise`
+  const reason = `there is no folder ${folder}. Name your proof system's key folder, or "mock" to practise`
   if (!existsSync(folder)) return yield* new InitStopped({ reason })
   yield* Effect.mapError(readKeyFolder(folder), ({ message }) => new InitStopped({ reason: message.replace(/\.$/, "") }))
 })
@@ -164,7 +167,7 @@ const nextSteps = (config: string, { address, isEncrypted, keyFile }: PreparedKe
 export const configure = Command.make(
   "configure",
   flags,
-  Effect.fn(function*(given): Step<void> {
+  Effect.fn(function*(given): ScopedStep<void> {
     const { config } = given
     yield* expectNew(given)
     yield* Effect.forEach(given.validators, expectValidator)
@@ -172,12 +175,14 @@ export const configure = Command.make(
     const probes: Probes = {
       source: (node) => Effect.andThen(expectAnswer(node), chooseSource(node, given.finality)),
       l1: findChainId,
-      keys: expectKeys
+      keys: (folder) => isNewMock(folder) ? Effect.void : expectKeys(folder)
     }
     const answers = yield* askTeam({ ...given, ...urls }, probes)
+    yield* provideMock([answers.keys])
     yield* expectKeys(answers.keys)
     const chainId = yield* findChainId(answers.l1)
-    const wanted = yield* rollupJson(given, answers, chainId)
+    const developmentKeys = yield* consentToKeys(given.developmentKeys, chainId, [answers.keys])
+    const wanted = { ...yield* rollupJson(given, answers, chainId), ...developmentKeys && { developmentKeys } }
 
     const source = yield* decodeConfiguration(SourceSection, "--finality")(wanted.source)
     const findings = yield* reviewSource({ source, l1: { chainId, url: answers.l1 } }, answers.source, { isNew: true })
@@ -192,7 +197,7 @@ export const configure = Command.make(
     const mistakes = yield* likelyMistakes(draft, (name) => resolve(folder, name))
     const warnings = [...sourceWarnings(findings), ...schedule.warnings, ...mistakes, ...preview.warnings]
     for (const line of [...table([...preview.facts, ...schedule.facts]), ""]) toStderr(line)
-    for (const warning of warnings) toStderr(`WARN ${warning}`)
+    for (const warning of [...yield* keyWarnings(answers.keys, chainId, developmentKeys), ...warnings]) toStderr(`WARN ${warning}`)
     if (warnings.length > 0 && !(yield* confirm(`Write ${config} in spite of the warnings?`))) {
       return yield* new InitStopped({ reason: "you declined" })
     }
@@ -213,7 +218,7 @@ export const configure = Command.make(
     }
     yield* writeFiles(config, "rollup", { ...json, ...derived }, key)
     yield* printLines(nextSteps(config, key))
-  })
+  }, Effect.scoped)
 ).pipe(
   Command.withExamples([
     { command: "lignum configure alice.json bob.json carol.json dave.json", description: "Answer the rest in the terminal" }

@@ -17,7 +17,8 @@ import { readNodeConfig } from "../prover/node/NodeConfig.ts"
 import { MarketSection } from "../rollup/config/MarketTerms.ts"
 import { usualFile } from "./configuration.ts"
 import { prepareKey } from "./init/accountKey.ts"
-import { askForCost, askForLedger, askForProvider, askForTrust, type Step } from "./init/questions.ts"
+import { consentToKeys, developmentKeysFlag, provideMock } from "./init/keyConsent.ts"
+import { askForCost, askForLedger, askForProvider, askForTrust, type ScopedStep, type Step } from "./init/questions.ts"
 import { chooseLimits } from "./init/spendingLimits.ts"
 import { summarise } from "./init/summary.ts"
 import { printLines } from "./output.ts"
@@ -53,9 +54,10 @@ const flags = {
   passwordFile: optional(Shared.l1PasswordFile, "Password that encrypts this key (default: ask in a terminal)"),
   provingKeys: Shared.keys.pipe(
     Flag.withAlias("proving-keys"),
-    Flag.withDescription("Use this key folder, and trust the command that it starts; repeatable"),
+    Flag.withDescription("Use this key folder, or \"mock\", and trust the command that it starts; repeatable"),
     Flag.atLeast(0)
   ),
+  developmentKeys: developmentKeysFlag,
   gossipListen: optional(
     typedFlag("gossip-listen", Multiaddress),
     "Let other provers dial this address, like 0.0.0.0:9000"
@@ -73,10 +75,13 @@ type Flags = Command.Command.Config.Infer<typeof flags>
 /** The file needs no value for a field that a variable sets. */
 const isSet = (variable: string): boolean => (process.env[variable] ?? "").trim() !== ""
 
+const foldersOf = ({ join, provingKeys }: Flags, rollup: JoinFile): ReadonlyArray<string> =>
+  provingKeys.length > 0 ? provingKeys : rollup.proving.keys.map((keys) => resolve(dirname(join), keys))
+
 /** The key folders that the configuration must name itself. None, if those of `join.json` start no command. */
 const chooseKeys = Effect.fnUntraced(function*(given: Flags, rollup: JoinFile): Step<ReadonlyArray<string>> {
   const isNamed = given.provingKeys.length > 0
-  const folders = isNamed ? given.provingKeys : rollup.proving.keys.map((keys) => resolve(dirname(given.join), keys))
+  const folders = foldersOf(given, rollup)
   const commands = yield* describeCommands(folders)
   if (!isNamed && (commands.length === 0 || isSet("LIGNUM_PROVING_KEYS"))) return []
   // `proving.keys` trusts all of its folders, so none may bring its command later.
@@ -92,12 +97,15 @@ const chooseSections = Effect.fnUntraced(function*(given: Flags, rollup: JoinFil
   const { config, passwordFile } = given
   const isTest = isDevelopmentChain(rollup.chainId)
   const keys = yield* chooseKeys(given, rollup)
+  // No consent helps if the deployment has given none.
+  const developmentKeys = yield* consentToKeys(given.developmentKeys, rollup.chainId, rollup.developmentKeys ? foldersOf(given, rollup) : [])
   const hasL1 = isTest && rollup.l1.url !== undefined
   const l1 = given.l1 ?? (yield* l1Variable) ?? (hasL1 ? undefined : yield* askForProvider(rollup.chainId))
   const hasLedger = rollup.ledger !== undefined || (yield* ledgerVariable) !== undefined
   const ledger = given.ledgerUrl ?? (hasLedger ? undefined : yield* askForLedger)
   const cost = given.provingCost ?? (isTest ? undefined : yield* askForCost)
   const from = (path: string): string => relative(dirname(resolve(config)), resolve(path)) || "."
+  const proving = { ...keys.length > 0 && { keys: keys.map(from) }, ...developmentKeys && { developmentKeys } }
   return {
     join: from(given.join),
     // Two configurations in one folder must not share their data.
@@ -108,7 +116,7 @@ const chooseSections = Effect.fnUntraced(function*(given: Flags, rollup: JoinFil
       ...passwordFile !== undefined && { passwordFile: from(passwordFile) }
     },
     ...ledger !== undefined && { ledger: urlField(ledger) },
-    ...keys.length > 0 && { proving: { keys: keys.map(from) } },
+    ...Object.keys(proving).length > 0 && { proving },
     ...given.gossipListen !== undefined && { gossip: { listen: [given.gossipListen] } },
     ...cost !== undefined && { flagging: { provingCost: String(cost) } }
   }
@@ -117,10 +125,11 @@ const chooseSections = Effect.fnUntraced(function*(given: Flags, rollup: JoinFil
 export const init = Command.make(
   "init",
   flags,
-  Effect.fn(function*(given): Step<void> {
+  Effect.fn(function*(given): ScopedStep<void> {
     const { config } = given
     yield* expectNew(given)
     const rollup = yield* readJoinFile(given.join)
+    yield* provideMock(given.provingKeys)
     const sections = yield* chooseSections(given, rollup)
     const limits = yield* chooseLimits(rollup, given)
     const json = { ...sections, work: { unblockAtLoss: true }, ...limits.settling && { settling: limits.settling } }
@@ -129,7 +138,7 @@ export const init = Command.make(
     const summary = yield* summarise({ config, key, limits, node, rollup })
     yield* writeFiles(config, "prover", json, key)
     yield* printLines(summary)
-  })
+  }, Effect.scoped)
 ).pipe(
   Command.withExamples([
     { command: "lignum init --join join.json", description: "Write prover.json and l1.key, and say what to do next" },

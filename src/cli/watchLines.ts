@@ -6,6 +6,7 @@ import { moneyFigures, progressText, proverCells, proverColumns, proversText, ro
 import type { Status, Summary } from "../rollup/watch/Status.ts"
 import { moment, table } from "./output.ts"
 import { withPlainTexts } from "../platform/errors/PlainText.ts"
+import { mockWarning } from "../domain/MockProofs.ts"
 import { devnetName } from "../domain/DevnetNames.ts"
 
 const figureLines = (summary: Summary): ReadonlyArray<string> =>
@@ -28,7 +29,11 @@ const proverLines = (summary: Summary, chainId: number, columns: number): Readon
 
 const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
   const { alarms, chainId, isStale, readAt, registry, rollup, verdict } = status
-  const top = [`${marked[verdict.level](verdict.text)}  ${dim(`rollup ${registry} on chain ${chainId}`)}`, ...alarmLines(alarms)]
+  const top = [
+    `${marked[verdict.level](verdict.text)}  ${dim(`rollup ${registry} on chain ${chainId}`)}`,
+    ...status.mockProofs ? [mockWarning] : [],
+    ...alarmLines(alarms)
+  ]
   if (rollup === null || readAt === null) return top
   const progress = isStale ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.` : progressText(rollup)
   const way = `Last blocks: ${wayOf(rollup).map(([step, height]) => `${step} ${height}`).join(" > ")}`

@@ -7,3 +7,9 @@ const developmentChains: ReadonlyArray<number> = [31_337, 1_337]
 
 /** Whether a chain is for trying out, so that nothing on it has a value. */
 export const isDevelopmentChain = (chainId: number): boolean => developmentChains.includes(chainId)
+
+/** Sepolia and Hoodi. `DevelopmentOnly.sol` has the same ids. */
+const publicTestnets: ReadonlyArray<number> = [11_155_111, 560_048]
+
+/** Whether a chain is one of Ethereum's public testnets, which are the only public chains that take mock proofs. */
+export const isPublicTestnet = (chainId: number): boolean => publicTestnets.includes(chainId)

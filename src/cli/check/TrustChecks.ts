@@ -25,10 +25,9 @@ const checkOf = (subject: string, about: Doubt["about"], all: Effect.Effect<Read
     const reason = yield* Effect.orDie(textIf("unchecked"))
     if (reason !== undefined) return yield* new Unchecked({ reason })
   })
-  const caution = Effect.map(
-    Effect.orDie(textIf("warning")),
-    (problem) => problem === undefined ? undefined : { problem, cure }
-  )
+  const caution = Effect.orDie(Effect.zipWith(textIf("warning"), all, (problem, doubts) => {
+    return problem === undefined ? undefined : { problem, cure: doubts.find((doubt) => doubt.about === about)?.cure ?? cure }
+  }))
   return { subject, needs: "their code", look, caution, remark: Effect.orDie(textIf("remark")) }
 }
 

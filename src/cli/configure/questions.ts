@@ -43,7 +43,7 @@ export const isYes = (answer: string): boolean => /^[yt]/i.test(answer)
 const questions = {
   "source": { text: "RPC URL of your L2 node, or command:PROGRAM", schema: Schema.NonEmptyString, complete: withScheme },
   "l1": { text: "JSON-RPC URL of L1; better two, with a comma", schema: UrlsText, complete: withScheme },
-  "keys": { text: "Key folder of your proof system", schema: Schema.NonEmptyString, usual: "keys" },
+  "keys": { text: `Key folder of your proof system, or "mock"`, schema: Schema.NonEmptyString, usual: "keys" },
   "verifier-gas": { text: "Gas of its verifier on L1, such as SP1's", schema: Schema.Natural, usual: "280000" },
   "price": {
     text: `What you pay provers for each unit of gas, like "0.001 gwei"`,

@@ -1,7 +1,7 @@
 /**
  * What `lignum init` asks in a terminal. Without one, a question takes its default, or fails with the flag to use.
  */
-import { Console, Effect, Redacted, Result, Schema } from "effect"
+import { Console, Effect, Redacted, Result, Schema, type Scope } from "effect"
 import { Prompt, TerminalCapabilities } from "effect/cli"
 import { exactEther, parseAmount } from "../../domain/Ether.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
@@ -16,6 +16,9 @@ export class InitStopped extends Schema.TaggedError<InitStopped>()("InitStopped"
 
 /** A step before the first file is written. Each failure has a message for the user. */
 export type Step<A> = Effect.fn.Return<A, Error, Prompt.Environment>
+
+/** A step that undoes its work if the command fails. */
+export type ScopedStep<A> = Effect.fn.Return<A, Error, Prompt.Environment | Scope.Scope>
 
 /** Returns undefined without a terminal. Ctrl-C stops `init`: taking it for an empty answer would write a plain key. */
 export const ask = Effect.fnUntraced(function*<A>(prompt: Prompt.Prompt<A>, explanation?: string): Step<A | undefined> {

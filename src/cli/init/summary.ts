@@ -6,6 +6,7 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import { defaultParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { exactEther } from "../../domain/Ether.ts"
+import { mockWarning } from "../../domain/MockProofs.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { costCure } from "../../prover/checks/CostCheck.ts"
 import { describeCommands } from "../../prover/node/KeyCommands.ts"
@@ -65,6 +66,7 @@ const obstacles = Effect.fnUntraced(function*({ node, rollup }: NewNode): Step<L
 export const summarise = Effect.fnUntraced(function*(made: NewNode): Step<Lines> {
   const { limits, node, rollup } = made
   const paragraphs = [
+    rollup.mockProofs ? [mockWarning] : [],
     nextSteps(made),
     limits.highestBaseFee === undefined ? [] : explainLimits(node, rollup, limits.highestBaseFee),
     limits.warnings,

@@ -66,12 +66,13 @@ export const expectKeysOf = Effect.fnUntraced(function*(
   }
   for (const { developmentOnly, folder: keys } of folders) {
     const reason = yield* unfitKeys(
-      { developmentOnly },
+      // The folder's verifier is not compiled here, so the deployment tells whether it is a mock.
+      { developmentOnly, isMock: deployment.mockProofs },
       {
         chainId,
         allowed: developmentKeys && proving.developmentKeys,
         option: developmentKeys
-          ? "set `proving.developmentKeys` in the node's configuration"
+          ? "set `proving.developmentKeys` in the node's configuration, as `init --development-keys` does,"
           : "deploy with `developmentKeys` and set `proving.developmentKeys`"
       }
     )

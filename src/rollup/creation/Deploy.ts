@@ -21,7 +21,7 @@ import { firstHost } from "../../chains/l1/Providers.ts"
 import { type L1Client, l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
 import { rereading } from "../../chains/l1/account/TxManager.ts"
 import { needsPoseidon2 } from "../../domain/Proof.ts"
-import type { VerifierCode } from "./VerifierCode.ts"
+import { mockFieldOf, type VerifierCode } from "./VerifierCode.ts"
 
 /** Options of a deployment. Its account pays for it and has no rights afterwards. */
 export interface DeployOptions extends Creator {
@@ -218,6 +218,7 @@ export const planDeployment = (options: DeployOptions, { block, nonce }: Start):
     proofSystems: Object.fromEntries(options.verifiers.map(({ system, verifyingKeys }, i) => [system, { id: i + 1, verifier: verifiers[i]!, verifyingKeys }])),
     genesis: checkpoint.id,
     developmentKeys: options.developmentKeys ?? false,
+    ...mockFieldOf(chainId, options.verifiers),
     ...(options.defaults === undefined ? {} : { defaults: options.defaults })
   })
   return { creations, deployment }

@@ -4,6 +4,7 @@
 import { Effect, Option, Schema } from "effect"
 import { resolve } from "node:path"
 import { bytesToHex, encodeDeployData, type Hex } from "viem"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { type Address, type Bytes32, HexBytes } from "../../domain/Hash.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import { adviceOnMerging } from "../../domain/contracts/MergingPay.ts"
@@ -22,6 +23,7 @@ import {
   type ContractsDoNotCompile,
   type ContractSource
 } from "../../chains/l1/contracts/ContractBuild.ts"
+import { createsMock, earlierGuard } from "../../chains/l1/contracts/MockGuard.ts"
 
 /** One contract of a verifier. */
 export interface VerifierContract {
@@ -37,6 +39,10 @@ export interface VerifierCode {
   readonly verifyingKeys: Bytes32
   /** Whether the maker of the keys can forge proofs. */
   readonly developmentOnly: boolean
+  /** Whether the verifier inherits `DevelopmentOnly`, so that it accepts proofs which anyone can make. */
+  readonly isMock?: boolean | undefined
+  /** The creation code that versions up to 0.7.0 compiled from a mock's folder. */
+  readonly earlierCode?: Effect.Effect<Hex, ContractsDoNotCompile> | undefined
   /** Why anyone can forge proofs, as the end of a sentence, or undefined. */
   readonly forgeable: string | undefined
   /** What the deployer should know of these keys, or undefined. */
@@ -46,6 +52,10 @@ export interface VerifierCode {
   /** The source of the contract that is not lignum's, if the key folder has it. */
   readonly source?: Effect.Effect<ContractSource, ContractsDoNotCompile> | undefined
 }
+
+/** The field of a rollup's files for these verifiers. On a development chain, mocks are usual. */
+export const mockFieldOf = (chainId: number, verifiers: ReadonlyArray<VerifierCode>): { readonly mockProofs?: true } =>
+  !isDevelopmentChain(chainId) && verifiers.some(({ isMock }) => isMock) ? { mockProofs: true } : {}
 
 /** The verifier of Groth16 proofs. */
 export const groth16Verifier = (keys: VerifyingKeys & { readonly manifest: Pick<KeyManifest, "developmentOnly"> }): VerifierCode => ({
@@ -111,15 +121,21 @@ export const readVerifierCode = Effect.fn("readVerifierCode")(function*(folder: 
     }
     default: {
       const { developmentOnly, verifier, verifyingKeys } = yield* readCommandManifest(folder)
-      const code = yield* readCreationCode(resolve(folder, verifier))
+      const file = resolve(folder, verifier)
+      const code = yield* readCreationCode(file)
+      const isMock = createsMock(code)
+      const hasSource = verifier.endsWith(".sol")
       return {
         system,
         verifyingKeys,
-        developmentOnly,
+        // A manifest that denies its mock must not spare the consent.
+        developmentOnly: developmentOnly || isMock,
+        isMock,
+        earlierCode: isMock && hasSource ? Effect.map(compileSource(file, earlierGuard), ({ bytecode }) => bytecode) : undefined,
         forgeable: undefined,
         advice: undefined,
         contracts: [{ name: `the verifier of ${system}`, data: () => code }],
-        source: verifier.endsWith(".sol") ? compileSource(resolve(folder, verifier)) : undefined
+        source: hasSource ? compileSource(file) : undefined
       }
     }
   }

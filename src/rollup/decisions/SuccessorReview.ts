@@ -24,6 +24,7 @@ import { ether, exactEther } from "../../domain/Ether.ts"
 import { explainRefund } from "../../domain/fees/RefundSizing.ts"
 import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
+import { createsMock } from "../../chains/l1/contracts/MockGuard.ts"
 import { CreationSearch } from "../trust/CreationSearch.ts"
 import type { LineageOptions } from "../trust/Lineage.ts"
 import { folderOf } from "../trust/VerifierOrigin.ts"
@@ -74,12 +75,14 @@ const originOf = async (
   keys: Hex | undefined
 ): Promise<string> => {
   const data = await creationOf(subject, address)
-  const built = folderOf({ build, built: subject.built }, keys, data)
+  const built = await folderOf({ build, built: subject.built }, keys, data)
+  const mock = "a mock, whose proofs anyone can forge"
   if (built?.developmentOnly)
-    return `WARNING: it is the verifier of your ${built.system} keys, which are for development only`
+    return `WARNING: it is the verifier of your ${built.system} keys, which are for development only${built.isMock ? `: ${mock}` : ""}`
   if (built !== undefined) return `it is the verifier of your ${built.system} keys`
   if (subject.built.length > 0)
     throw new Error(`its verifier ${address} was not created from any of your folders of keys`)
+  if (createsMock(data)) return `WARNING: it is ${mock}, and may accept any proof. Compare it with your own build: --keys FOLDER`
   const own = (["Groth16BatchVerifier", "UltraHonkVerifier"] as const).find((name) => data.startsWith(build.contracts[name].bytecode))
   return own === undefined
     ? "WARNING: its code is not known to be lignum's, and may accept any proof. Compare it with your own build: --keys FOLDER"

@@ -14,6 +14,7 @@ import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import { Address, Bytes32, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { rehearse } from "./Rehearsal.ts"
 import { carryOut, expectChain, planDeployment, startDeployment } from "../creation/Deploy.ts"
+import { mockFieldOf } from "../creation/VerifierCode.ts"
 import { Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Expected, findProblem, otherValidators, type Requirement, successorParameters, woundDown } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
@@ -134,7 +135,8 @@ export const withVerifiersOf = (rollup: Deployable, deployed: Deployment, succes
       const verifier = await verifierIn(client, successor, known.id)
       if (verifier !== zeroAddress) proofSystems[system] = { ...known, verifier }
     }
-    return new Deployment({ ...deployed, proofSystems, developmentKeys: rollup.file.developmentKeys })
+    const mock = mockFieldOf(deployed.chainId, rollup.options.verifiers)
+    return new Deployment({ ...deployed, ...mock, proofSystems, developmentKeys: rollup.file.developmentKeys })
   })
 
 const changeable = [...successorParameters, "market.leadTime"]

@@ -9,6 +9,7 @@ import { Struct } from "effect"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import type { Address } from "../../domain/Hash.ts"
+import { mockCure, mockDanger } from "../../domain/MockProofs.ts"
 import { searched } from "./CreationSearch.ts"
 import type { Contract, KnownMember, Lineage, Member, Verifier } from "./Lineage.ts"
 
@@ -19,6 +20,8 @@ export interface Doubt {
   readonly about: "creation" | "line" | "verifierCode"
   readonly level: typeof levels[number]
   readonly text: string
+  /** Replaces the usual advice. */
+  readonly cure?: string
 }
 
 type Doubts = ReadonlyArray<Doubt>
@@ -92,7 +95,7 @@ const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office
       : ofVerifier("warning", `${other}. Pass its own folder with --keys, too`)
   }
   if (folder.forgeable !== undefined) return ofVerifier("fault", `${which} is unsafe: ${folder.forgeable}`)
-  if (!isPublic || !folder.developmentOnly) return lax
+  if (!isPublic || !folder.developmentOnly || verifier.isMock) return lax
   return ofVerifier("warning", `${which} has development keys, whose maker can forge proofs`)
 }
 
@@ -158,6 +161,15 @@ const judgeStart = (served: ReadonlyArray<Member>, { stateUpdate }: Deployment):
   return hidden.length === 0 ? [] : ofLine("fault", `${first}, and hides its predecessor ${hidden.join(", ")}`)
 }
 
+/** A disowned mock counts, too: the rollup has resumed without proofs, so none of its earlier blocks was ever proven. */
+const judgeMocks = (served: ReadonlyArray<Member>, named: Member | undefined, { deployment }: Claims): Doubts => {
+  if (isDevelopmentChain(deployment.chainId)) return []
+  const hasMock = (member: Member): boolean => member.name !== "foreign" && member.verifiers.some(({ isMock }) => isMock)
+  const warning = (text: string): Doubts => [{ about: "verifierCode", level: "warning", text, cure: mockCure }]
+  if (deployment.mockProofs || served.some(hasMock)) return warning(mockDanger)
+  return named && hasMock(named) ? warning(`anyone can forge the proofs of the successor ${named.address}, which has a mock`) : []
+}
+
 /** Lists all that speaks against trusting a rollup, the worst first. */
 export const doubtsOf = ({ fixed, named, served }: Lineage, claims: Claims): Doubts => {
   // Only its creation shows that a contract which claims to resume has no predecessor in its storage.
@@ -167,6 +179,7 @@ export const doubtsOf = ({ fixed, named, served }: Lineage, claims: Claims): Dou
   const trusted = resumed < 0 ? served.length : resumed + 1
   return [
     ...judgeStart(served, claims.deployment),
+    ...judgeMocks(served, named, claims),
     ...fixed.flatMap((contract) => judgeCreation(contract, claims.deployment)),
     ...named === undefined ? [] : judgeNamed(named, claims),
     ...served.flatMap((member) => judgeSkip(member, "has skipped")),

@@ -2,9 +2,11 @@
  * Compares a verifier on L1 with the reader's key folders. The hash of its keys shows nothing by itself, because any
  * contract can report any hash.
  */
+import { Effect } from "effect"
 import { type Hex, pad, type PublicClient } from "viem"
 import { groth16BatchVerifierAbi as abi } from "../../chains/l1/contracts/abi.ts"
 import type { ContractBuild } from "../../chains/l1/contracts/ContractBuild.ts"
+import { createsMock } from "../../chains/l1/contracts/MockGuard.ts"
 import { keysGetter, readOrNull } from "../../chains/l1/contracts/Objections.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
@@ -24,17 +26,25 @@ export interface VerifierOrigin {
   readonly matches: boolean | undefined
   /** Whether it accepts a proof of zeros. A refusal shows nothing. */
   readonly acceptsJunk: boolean
+  /** By its creation, or by its key folder if that was not found. */
+  readonly isMock: boolean
 }
 
 /** The key folder whose verifier a transaction with this data creates. */
-export const folderOf = (
+export const folderOf = async (
   { build, built }: Pick<Reader, "build" | "built">,
   keys: Hex | undefined,
   data: Hex
-): VerifierCode | undefined => {
+): Promise<VerifierCode | undefined> => {
   // A verifier of two contracts gets the first one as its last argument, and its keys are the hash of that one's code.
   const inner = toAddress(`0x${data.slice(2).slice(-40).padStart(40, "0")}`)
-  return built.find((each) => each.verifyingKeys === keys && each.contracts.at(-1)!.data(build, inner) === data)
+  const candidates = built.filter(({ verifyingKeys }) => verifyingKeys === keys)
+  const present = candidates.find(({ contracts }) => contracts.at(-1)!.data(build, inner) === data)
+  if (present !== undefined) return present
+  for (const folder of candidates) {
+    if (folder.earlierCode !== undefined && await Effect.runPromise(folder.earlierCode) === data) return folder
+  }
+  return undefined
 }
 
 /** Runs a folder's creation code. Immutable values may differ from those on L1, but the size of the code cannot. */
@@ -53,12 +63,13 @@ export const readVerifierOrigin = async (
   const leaf = { blockHash: pad("0x02"), prover: address, proverFees: 0n, proverGas: 0n }
   const junk = [address, pad("0x01"), [leaf], [], [], pad("0x00")] as const
   const acceptsJunk = await client.readContract({ address, abi, functionName: "verify", args: junk }).catch(() => false)
-  const origin = { address, acceptsJunk }
   const keys = (await readOrNull(client, { registry, block: "latest" }, [keysGetter(address)]))[0] ?? undefined
   const candidates = built.filter(({ verifyingKeys }) => verifyingKeys === keys)
+  const isMock = data === undefined ? candidates[0]?.isMock === true : createsMock(data)
+  const origin = { address, acceptsJunk, isMock }
   if (candidates.length === 0) return { ...origin, folder: undefined, matches: undefined }
   if (data !== undefined) {
-    const folder = folderOf(reader, keys, data)
+    const folder = await folderOf(reader, keys, data)
     return { ...origin, folder: folder ?? candidates[0], matches: folder !== undefined }
   }
   const differing = await Promise.all(candidates.map((folder) => hasOtherSize(reader, folder, address)))

@@ -170,6 +170,8 @@ export interface Status {
   readonly program: Program
   readonly chainId: number
   readonly registry: Address
+  /** Set if anyone can forge the rollup's proofs, as `join.json` says. */
+  readonly mockProofs?: true
   readonly verdict: Verdict
   readonly alarms: ReadonlyArray<ShownAlarm>
   /** When `rollup` was read, by this machine's clock. */

@@ -188,10 +188,12 @@ export class Watcher {
 
   /** Answers from memory, with all alarms of the program. */
   readonly status: Effect.Effect<Status> = Effect.gen({ self: this }, function*() {
-    const { join: { chainId, registry }, own, program, url } = this.#options
+    const { join, own, program, running, url } = this.#options
+    const { chainId, registry } = join
+    const mockProofs = join.mockProofs ?? running?.stated.mockProofs
     const on = Option.getOrElse(yield* Stream.runHead(this.#parts.alarms.changes), () => [])
     const alarms = on.map((alarm) => shownAlarm(alarm, url))
-    const state = { alarms, ...this.#known }
+    const state = { ...mockProofs && { mockProofs }, alarms, ...this.#known }
     return { verdict: verdictOf(state), program, chainId, registry, ...state, ...own && { sourceLag: own.sourceLag() } }
   })
 }

@@ -3,7 +3,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
-import { readFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 import { createWalletClient, http } from "viem"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
@@ -196,6 +196,16 @@ describe("format 3", () => {
     expect(orders()).toHaveLength(32)
     const gasOf = (batch) => Effect.map(textAt(`${ledger}/witness?block=${batch}`), (text) => JSON.parse(text).header.proverGasUsed)
     expect(yield* Effect.forEach([2, 4, 32], gasOf)).toEqual(["200", "600", "600"])
+  })
+
+  stored("`review --keys` knows the mock of a pending upgrade, whose guard has changed since", restoreRollup(3, "proposed", "then"), function*({ at, l1 }) {
+    const words = ["review", at("proposal.json"), "--join", at("join.json"), "--l1", l1, "--keys", at("keys")]
+    const { stderr, stdout } = yield* succeeding(...words)
+    expect((stdout + stderr).replaceAll(/\s+/g, " ")).toContain("it is the verifier of your comet-stand-in keys")
+
+    const source = at("keys/StandInVerifier.sol")
+    writeFileSync(source, readFileSync(source, "utf8").replace("work, submitter))", "submitter, work))"))
+    expect((yield* Effect.promise(() => lignumHere(words))).stderr).toContain("was not created from any of your folders")
   })
 
   stored("a prover of `init` settles after the pending upgrade", restoreRollup(3, "pending", "then"), function*(stage) {

@@ -6,7 +6,7 @@
  *     npx node test/e2e/promises/makeRollups.ts 3 9ba6adc8 terms governed rehearsal
  *     npx node test/e2e/promises/makeRollups.ts 3 d637153c cut led
  *     npx node test/e2e/promises/makeRollups.ts 3 dd3acc85 booked
- *     npx node test/e2e/promises/makeRollups.ts 3 6c81eb69 pending
+ *     npx node test/e2e/promises/makeRollups.ts 3 6c81eb69 pending proposed
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Exit, Schema, Scope } from "effect"
@@ -271,6 +271,19 @@ const savePending = Effect.fnUntraced(function*(checkout) {
   yield* saveRollup(format, "pending", stage)
 })
 
+/** An upgrade with a mock verifier waits for the validator's review. */
+const saveProposed = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const { at, configure, ledger, lignum, setHeight, source } = stage
+  writeFileSync(at("validator.json"), yield* lignum("validator create --key-file validator.key --url", ledger))
+  setHeight(100)
+  configure(withSource)
+  yield* lignum("deploy --config rollup.json --source", `command:${source}`)
+  configure({ ...withSource, parameters: { turnLength: "11 minutes" } })
+  yield* lignum("propose upgrade --config rollup.json")
+  yield* saveRollup(format, "proposed", stage)
+})
+
 /** One run has settled an update. The team has then changed the checkpoints' interval from 2 to 3. */
 const saveRehearsal = Effect.fnUntraced(function*(checkout) {
   const stage = yield* prepare(checkout)
@@ -289,7 +302,8 @@ const folders = {
   cut: saveCut,
   led: saveLed,
   booked: saveBooked,
-  pending: savePending
+  pending: savePending,
+  proposed: saveProposed
 }
 
 runMain(

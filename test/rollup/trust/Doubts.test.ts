@@ -29,6 +29,9 @@ it.each([
   ["a verifier without a creation", [own("A", verifier({ matches: undefined }))], "unchecked"],
   ["a folder whose verifier accepts all", [own("A", verifier({ acceptsJunk: true }))], "warning"],
   ["development keys", [own("A", verifier({ folder: { ...folder, developmentOnly: true } }))], "warning"],
+  ["a mock without a folder", [own("A", verifier({ folder: undefined, isMock: true }))], "warning"],
+  ["a mock's successor", [own("A", verifier({ isMock: true })), own("B", verifier())], "warning"],
+  ["a mock that is disowned", [own("A", verifier({ isMock: true })), own("B", { resumesAt: 5 })], "warning"],
   ["keys that let anyone forge", [own("A", verifier({ folder: { ...folder, forgeable: "no ceremony" } }))], "fault"]
 ])("judges %s", (_, line, worst) => {
   const doubts = doubtsOf({ fixed: [], served: line.toReversed() }, { deployment, office: line.at(-1).address })

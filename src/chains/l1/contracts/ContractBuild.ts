@@ -240,9 +240,14 @@ const publicNames = (sources: Sources): (name: string) => string => {
   return (name) => path.isAbsolute(name) ? `app/${path.relative(root, name)}` : name
 }
 
-/** Like {@link compileContract}, and also returns the compiler's input. */
-export const compileSource = Effect.fnUntraced(function*(given: string) {
-  const found = yield* attempt(() => collectSources([given]))
+/**
+ * Like {@link compileContract}, and also returns the compiler's input.
+ *
+ * @param instead other texts for some of the imported files
+ */
+export const compileSource = Effect.fnUntraced(function*(given: string, instead: Readonly<Record<string, string>> = {}) {
+  const collected = yield* attempt(() => collectSources([given]))
+  const found = Record.map(collected, ({ content }, name) => ({ content: instead[name] ?? content }))
   const publicName = publicNames(found)
   const file = publicName(given)
   const sources = Record.mapKeys(found, publicName)

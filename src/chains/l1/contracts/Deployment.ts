@@ -56,6 +56,8 @@ export class Deployment extends Schema.Class<Deployment>("lignum/Deployment")({
   genesis: CheckpointId,
   /** Whether the deployment allowed development keys on a testnet. Each node must allow them, too. */
   developmentKeys: defaulting(Schema.Boolean, false),
+  /** Set on a public chain once a verifier is a mock. Upgrades keep it, because they inherit that mock's blocks. */
+  mockProofs: Schema.optionalKey(Schema.Literal(true)),
   /** The edition of `rollup.json`'s defaults that `lignum deploy` used. Absent for the first. */
   defaults: Schema.optionalKey(Schema.Literal(2))
 }) {}

@@ -41,7 +41,7 @@ export const reasonOf = (error: unknown): string => {
   if (refused instanceof HttpRequestError && refused.status !== undefined) return `the provider answers with HTTP status ${refused.status}`
   const reverted = error.walk((each) => each !== null && typeof each === "object" && "data" in each && isHex(each.data))
   const data = reverted === null ? "0x" : (reverted as unknown as { readonly data: Hex }).data
-  if (data.startsWith(developmentOnly)) return "the verifier is a mock, which deploys only on a development chain"
+  if (data.startsWith(developmentOnly)) return "the verifier is a mock, and its guard `DevelopmentOnly` refuses this chain"
   return Result.getOrElse(
     Result.try(() => {
       const { args, errorName } = decodeErrorResult({ abi: errorsAbi, data })

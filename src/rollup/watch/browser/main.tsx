@@ -3,6 +3,7 @@
  */
 import { computed, effect, signal } from "@preact/signals"
 import { render, type VNode } from "preact"
+import { mockWarning } from "../../../domain/MockProofs.ts"
 import { clockTime } from "../../../platform/monitor/browser/Format.ts"
 import { chainId, Hex } from "../../../platform/monitor/browser/Hex.tsx"
 import { AlarmList, Headline, titleOf } from "../../../platform/monitor/browser/Parts.tsx"
@@ -79,6 +80,7 @@ const Page = (): VNode => (
     </header>
     <main>
       <Headline {...verdict.value} />
+      {status.value?.mockProofs && <p class="summary">{mockWarning}</p>}
       {status.value && <Rollup {...status.value} />}
     </main>
   </>

@@ -1,0 +1,51 @@
+/**
+ * Development keys and mock proofs in `configure` and `init`: the consent to them, and lignum's own mock.
+ */
+import { Effect, Exit, FileSystem } from "effect"
+import { Flag, Prompt } from "effect/cli"
+import { existsSync } from "node:fs"
+import { writeMockKeys } from "../../devnet/MockKeys.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { readKeyFolder } from "../../proofs/KeyFolder.ts"
+import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
+import { ask, type ScopedStep, type Step } from "./questions.ts"
+
+export const developmentKeysFlag: Flag.Flag<boolean> = Flag.Boolean("development-keys").pipe(
+  Flag.withDescription("On a testnet, accept mock proofs or development keys, which can be forged"),
+  Flag.withDefault(false)
+)
+
+const mockFolder = "mock"
+
+/** Whether this answer asks for lignum's own mock. A folder of that name counts instead, if there is one. */
+export const isNewMock = (folder: string): boolean => folder === mockFolder && !existsSync(folder)
+
+/** Writes the mock if the folders ask for it. A command that fails has written nothing, so it then removes the mock. */
+export const provideMock = Effect.fnUntraced(function*(folders: ReadonlyArray<string>): ScopedStep<void> {
+  if (!folders.some(isNewMock)) return
+  const fs = yield* FileSystem.FileSystem
+  yield* Effect.addFinalizer((exit) => Exit.isSuccess(exit) ? Effect.void : Effect.ignore(fs.remove(mockFolder, { recursive: true })))
+  yield* writeMockKeys(mockFolder)
+})
+
+/** Whether one of the folders can be used on this chain, but only with consent. Other checks report a damaged one. */
+const needsConsent = Effect.fnUntraced(function*(chainId: number, folders: ReadonlyArray<string>): Step<boolean> {
+  if (isDevelopmentChain(chainId)) return false
+  const { length } = yield* Effect.filter(folders, (folder) => {
+    return Effect.match(readKeyFolder(folder), { onSuccess: (keys) => keys.developmentOnly, onFailure: () => false })
+  })
+  return length > 0 && (yield* unfitKeys({ developmentOnly: true }, { chainId, allowed: true, option: "" })) === undefined
+})
+
+const question = Prompt.Confirm({ message: "Accept them on this testnet? Without an answer in a minute: no" })
+
+/** Takes the flag, or asks. Earlier versions asked nothing, and a script can have a terminal, so the question expires. */
+export const consentToKeys = Effect.fnUntraced(function*(
+  isGiven: boolean,
+  chainId: number,
+  folders: ReadonlyArray<string>
+): Step<boolean> {
+  if (isGiven || !(yield* needsConsent(chainId, folders))) return isGiven
+  const asking = ask(question, "These proving keys are for development only, so their proofs can be forged.")
+  return (yield* Effect.timeoutOrElse(asking, { duration: "1 minute", orElse: () => Effect.succeed(false) })) === true
+})
