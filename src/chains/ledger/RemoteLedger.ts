@@ -23,6 +23,7 @@ import { unlessStalled } from "../../platform/time/Stall.ts"
 import { urlsOf } from "../l1/Providers.ts"
 import { failover } from "./Failover.ts"
 import { type Ledger, LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"
+import { canResume, type Resumable, resuming } from "./Resuming.ts"
 
 /** The longest answer, in bytes. Witnesses of full blocks are the longest. Their files do not count. */
 const maxAnswer = 16 * 1024 * 1024
@@ -97,21 +98,30 @@ const broken = (error: unknown) => new NoAnswer({ reason: excerpt(innermostReaso
 
 const headers = { "accept-encoding": "gzip", "user-agent": "lignum" }
 
-const bodyOf = (response: HttpClientResponse.HttpClientResponse): Stream.Stream<Uint8Array, NoAnswer> => {
-  const bytes = Stream.mapError(response.stream, broken)
+const bodyOf = (
+  response: HttpClientResponse.HttpClientResponse,
+  bytes: Stream.Stream<Uint8Array, NoAnswer>
+): Stream.Stream<Uint8Array, NoAnswer> => {
   if (response.headers["content-encoding"] !== "gzip") return bytes
   return NodeStream.pipeThroughDuplex(bytes, { evaluate: createGunzip, onError: broken })
+}
+
+const pieces: Omit<Resumable<NoAnswer>, "askAgain"> = {
+  bytesOf: ({ stream }, silence) => notSilent(silence)(Stream.mapError(stream, broken)),
+  fail: (reason) => new NoAnswer({ reason })
 }
 
 /** A client for the paths under a ledger's URL. */
 export const clientOf = (url: string): Effect.Effect<HttpClient.HttpClient, never, HttpClient.HttpClient> =>
   Effect.map(HttpClient.HttpClient, HttpClient.mapRequest(HttpClientRequest.prependUrl(url)))
 
-/** The bytes of an answer. Fails if its status is not 200. The request ends with the stream. */
+/** The bytes of an answer. Fails if its status is not 200. The request ends with the stream, and resumes if the server allows it. */
 export const request = (client: HttpClient.HttpClient, question: string): Stream.Stream<Uint8Array, NoAnswer> =>
   Stream.unwrap(Effect.gen(function*() {
-    const response = yield* Effect.mapError(HttpClient.withScope(client).get(question, { headers }), broken)
-    const bytes = bodyOf(response)
+    const ask = (more = {}) => Effect.mapError(HttpClient.withScope(client).get(question, { headers: { ...headers, ...more } }), broken)
+    const response = yield* ask()
+    if (response.status === 200 && canResume(response)) return bodyOf(response, resuming(response, { ...pieces, askAgain: ask }))
+    const bytes = bodyOf(response, Stream.mapError(response.stream, broken))
     if (response.status === 200) return bytes
     const text = yield* Effect.orElseSucceed(collect(bytes), () => "")
     return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), () => `it answered with status ${response.status}: ${excerpt(text)}`) })

@@ -7,7 +7,7 @@ import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { createGunzip } from "node:zlib"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Header } from "../../domain/Block.ts"
-import { BlockWitness } from "../../domain/BlockWitness.ts"
+import { BlockWitness, type WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Ledger, LedgerSource, LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
@@ -27,6 +27,14 @@ const encodeCheckpoint = encoderOf(CertifiedCheckpoint)
 export interface StoredBytes {
   readonly bytes: Stream.Stream<Uint8Array, LedgerUnavailable>
   readonly isGzip: boolean
+  /** Lets a client continue a download that broke. */
+  readonly ranges?: Ranges
+}
+
+interface Ranges {
+  /** Size and hash of the stored bytes. */
+  readonly file: WitnessFileRef
+  readonly from: (start: number) => StoredBytes["bytes"]
 }
 
 type OpenFile = (number: BlockNumber) => Effect.Effect<StoredBytes, LedgerUnavailable>
@@ -38,13 +46,27 @@ export const plainBytes = (number: BlockNumber, { bytes, isGzip }: StoredBytes):
 
 const acceptsGzip = /\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i
 
+/** HTTP lets a server answer any other kind of range with the whole file. */
+const answerRange = Effect.fnUntraced(function*({ file: { sha256, size }, from }: Ranges) {
+  const { headers } = yield* HttpServerRequest.HttpServerRequest
+  const etag = `"${sha256}"`
+  const start = Number(/^bytes=(\d+)-$/.exec(headers["range"] ?? "")?.[1])
+  const isPart = start < size && (headers["if-range"] ?? etag) === etag
+  const response = yield* answerBytes(from(isPart ? start : 0))
+  if (response.status !== 200) return response
+  const offer = HttpServerResponse.setHeaders(response, { "accept-ranges": "bytes", etag })
+  if (!isPart) return offer
+  return HttpServerResponse.setStatus(HttpServerResponse.setHeader(offer, "content-range", `bytes ${start}-${size - 1}/${size}`), 206)
+})
+
 /** A compressed file goes out as it is, if the client can read that. */
 const answerFile = Effect.fnUntraced(function*(open: OpenFile, number: BlockNumber) {
   const { headers } = yield* HttpServerRequest.HttpServerRequest
   const file = yield* open(number)
   const isEncoded = file.isGzip && acceptsGzip.test(headers["accept-encoding"] ?? "")
-  const response = yield* answerBytes(isEncoded ? file.bytes : plainBytes(number, file))
-  return isEncoded && response.status === 200 ? HttpServerResponse.setHeader(response, "content-encoding", "gzip") : response
+  if (file.isGzip && !isEncoded) return yield* answerBytes(plainBytes(number, file))
+  const response = yield* file.ranges === undefined ? answerBytes(file.bytes) : answerRange(file.ranges)
+  return isEncoded && response.status < 300 ? HttpServerResponse.setHeader(response, "content-encoding", "gzip") : response
 }, Effect.catch(({ reason }) => Effect.succeed(refuse(503, reason))))
 
 /** The routes of the protocol. */

@@ -37,8 +37,8 @@ export interface WitnessFolder {
     bytes: WitnessBytes,
     options?: PutOptions
   ) => Effect.Effect<StoredWitness, LedgerUnavailable>
-  /** The bytes as they are stored. */
-  readonly read: (number: BlockNumber) => Stream.Stream<Uint8Array, LedgerUnavailable>
+  /** The bytes as they are stored, from a position on. */
+  readonly read: (number: BlockNumber, start?: number) => Stream.Stream<Uint8Array, LedgerUnavailable>
   /** The numbers of the blocks that have a file. */
   readonly list: Effect.Effect<ReadonlyArray<number>, Error>
   /** Deletes the files of the blocks before a number. */
@@ -100,10 +100,10 @@ export const witnessFolder = (folder: string): WitnessFolder => ({
     )
   },
 
-  read: (number) =>
+  read: (number, start = 0) =>
     Stream.suspend(() =>
       Stream.fromAsyncIterable<Uint8Array, LedgerUnavailable>(
-        createReadStream(join(folder, String(number))),
+        createReadStream(join(folder, String(number)), { start }),
         unavailable(number, `the witness file of block ${number} cannot be read`)
       )
     ),

@@ -8,7 +8,7 @@ import { Effect, Option, Schema, type Scope, Stream } from "effect"
 import { toHex } from "viem/utils"
 import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 import { ExternalSort } from "../../platform/files/ExternalSort.ts"
-import { askWitness, partLists, type WitnessPieces } from "./ExecutionWitness.ts"
+import { askWitness, partLists, type WitnessPieces, wrongWitness } from "./ExecutionWitness.ts"
 import type { Call } from "./JsonRpc.ts"
 import { Overlap } from "./Overlap.ts"
 import { type Source, type SourceFault, unstorable } from "./Source.ts"
@@ -37,7 +37,8 @@ const entryOf = Effect.fnUntraced(function*({ block, witness }: Answers, folder:
     for (const header of piece.headers ?? []) headers.push(header)
     return Effect.mapError(Effect.forEach(lists, ({ name, sort }) => sort.add(Object.values(piece[name] ?? []))), unstorable)
   })
-  const start = `{"block":${JSON.stringify(block)},"witness":{"headers":${JSON.stringify(headers)}`
+  const listed = yield* Effect.try({ try: () => JSON.stringify(headers), catch: () => wrongWitness("its headers are nested too deeply") })
+  const start = `{"block":${JSON.stringify(block)},"witness":{"headers":${listed}`
   const texts = [Stream.succeed(start), ...lists.map(({ name, sort }) => listOf(name, sort)), Stream.succeed("}}")]
   return Stream.flatten(Stream.fromArray(texts))
 }, Stream.unwrap)

@@ -46,7 +46,7 @@ const inMemory = 48e6
 /** The bytes of JSON that the parser may hold. A contract's code has at most 128 KiB, and all headers about 500 KiB. */
 const longestValue = 2 ** 24
 
-const wrong = (reason: string): SourceFault => down(`debug_executionWitness failed: a wrong answer: ${excerpt(reason)}`)
+export const wrongWitness = (reason: string): SourceFault => down(`debug_executionWitness failed: a wrong answer: ${excerpt(reason)}`)
 const decodeAnswer = Schema.decodeUnknownSync(Schema.Struct({ result: WitnessPiece }))
 
 /** Each chunk gives a piece with the parts that end in it. The last piece has what is left: the headers. */
@@ -74,7 +74,7 @@ const parsePieces = (chunks: Stream.Stream<Uint8Array, WriteFailed>): WitnessPie
       return rest
     }
     const pieceOf = (answer: () => unknown): Effect.Effect<WitnessPiece, SourceFault> =>
-      Effect.try({ try: () => decodeAnswer(answer()).result, catch: (error) => wrong((error as Error).message) })
+      Effect.try({ try: () => decodeAnswer(answer()).result, catch: (error) => wrongWitness((error as Error).message) })
     return Stream.mapError(chunks, unstorable).pipe(
       Stream.mapEffect((chunk) => pieceOf(() => parse(chunk))),
       Stream.concat(Stream.fromEffect(pieceOf(finish)))

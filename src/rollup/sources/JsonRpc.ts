@@ -48,6 +48,13 @@ const resultOf = Effect.fnUntraced(function*(status: number, bytes: Buffer): Eff
   return yield* Effect.fail({ reason: status === 429 ? `status 429: ${reason}` : reason })
 })
 
+/** A proxy may end an answer properly although the node broke it off. The parser would notice too late for a repeat. */
+const expectEnd = Effect.fnUntraced(function*(file: ScratchFile): Effect.fn.Return<void, Failure> {
+  const last = yield* Effect.mapError(file.read(Math.max(file.size - 64, 0), 64), unstorable)
+  if (/}\s*$/.test(last.toString())) return
+  return yield* Effect.fail({ reason: `a wrong answer: the JSON has no end after ${file.size} bytes` })
+})
+
 /** Undefined if the bytes are in the file of `overflow`. */
 const collect = Effect.fnUntraced(function*(
   body: Stream.Stream<Uint8Array, Failure>,
@@ -67,7 +74,7 @@ const collect = Effect.fnUntraced(function*(
     held += chunk.length
     return held > (file.size === 0 ? above : writtenAtOnce) ? store : Effect.void
   })
-  return file.size === 0 ? Buffer.concat(chunks) : yield* Effect.as(store, undefined)
+  return file.size === 0 ? Buffer.concat(chunks) : yield* Effect.as(Effect.andThen(store, expectEnd(file)), undefined)
 })
 
 /** The reasons leave the URL out, because a validator passes them on to strangers. */

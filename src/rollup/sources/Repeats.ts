@@ -10,18 +10,20 @@
 import { Clock, Duration, Effect } from "effect"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { bulkMark } from "./CallCounter.ts"
-import type { SourceFault } from "./Source.ts"
+import { isUnstorable, type SourceFault } from "./Source.ts"
 
 const attempts = { what: "ask the chain's node", pause: { first: "100 millis", longest: "2 seconds" }, times: 5 } as const
 
-/** A repeat would end in the same way: the node has understood the request, or the disk has no room for its answer. */
+/** A repeat would end in the same way: the node has understood the request. */
 const refusals = [
   /method|not supported|invalid (argument|param)|must be|status 40[0-7]|execution reverted/i,
   /(dbGet|getRawHeader|safeHeadAtL1Block) failed: .*not found/i,
   /getBlockByNumber failed: .*(block not found|unknown block)/i,
-  new RegExp(bulkMark),
-  /cannot be stored/
+  new RegExp(bulkMark)
 ]
+
+/** A rate limit may name the method, and a proxy's page of error may have any words. */
+const overload = /status (429|5\d\d)|too many requests|rate limit/i
 
 /** Before a node's first answer, these mean a wrong `--source`. */
 const absence = /ECONNREFUSED|ENOTFOUND|the command failed/
@@ -50,8 +52,10 @@ export class Repeats {
     })
   }
 
-  #mayPass({ code, reason }: SourceFault): boolean {
-    if (code !== "SourceDown" || refusals.some((refusal) => refusal.test(reason))) return false
+  #mayPass(fault: SourceFault): boolean {
+    const { code, reason } = fault
+    if (overload.test(reason)) return true
+    if (code !== "SourceDown" || isUnstorable(fault) || refusals.some((refusal) => refusal.test(reason))) return false
     return this.#answeredAt > -Infinity || !absence.test(reason)
   }
 }

@@ -30,7 +30,12 @@ export const restarted = (first: number): SourceFault => {
   return new SourceFault({ code: "SourceRestarted", reason: `its block ${first} has no parent`, height: first })
 }
 
-export const unstorable = ({ reason }: WriteFailed): SourceFault => down(`a temporary file cannot be stored: ${reason}`)
+const noRoom = "a temporary file cannot be stored"
+
+export const unstorable = ({ reason }: WriteFailed): SourceFault => down(`${noRoom}: ${reason}`)
+
+/** Whether the fault is this machine's, and not the node's. */
+export const isUnstorable = ({ reason }: SourceFault): boolean => reason.includes(noRoom)
 
 /** Clients share no error code for data that they lack. */
 const lacking = /prun|missing trie node|historical state|lowest height|could not find results|not persisting|null round/i

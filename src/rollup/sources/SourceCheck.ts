@@ -12,7 +12,7 @@ import { clientOf, haltsOnWitness } from "./EvmClient.ts"
 import { evmPart } from "./EvmParts.ts"
 import type { Call } from "./JsonRpc.ts"
 import { metered } from "./Metered.ts"
-import { isGone, type Source, type SourceFault } from "./Source.ts"
+import { isGone, isUnstorable, type Source, type SourceFault } from "./Source.ts"
 
 /** What the rollup's files say. */
 export interface Expectation {
@@ -123,8 +123,10 @@ const checkRules = Effect.fnUntraced(function*(call: Call, source: Source, { hei
 
 const checkWitness = Effect.fnUntraced(function*(source: Source, height: number): Checking {
   if (height < 1) return unchecked("the chain has too few final blocks")
-  yield* Stream.runDrain(source.witness!([yield* source.block(height)]))
-  return ok(`block ${height} has one`)
+  return yield* Stream.runDrain(source.witness!([yield* source.block(height)])).pipe(
+    Effect.as(ok(`block ${height} has one`)),
+    Effect.catchIf(isUnstorable, ({ reason }) => Effect.succeed(unchecked(reason)))
+  )
 })
 
 const checkParts = Effect.fnUntraced(function*(call: Call, { stateRoot }: SourceBlock): Checking {

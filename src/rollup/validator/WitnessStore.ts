@@ -89,7 +89,8 @@ export class WitnessStore {
       if (file === undefined) return yield* Effect.fail({ message: `it has no witness file of batch ${number}` })
       this.#downloaded.add(number)
       if (number > this.#tip && !this.#checked.has(number)) yield* this.#wakeup.ring
-      return { bytes: folder.read(number), isGzip: file.gzip !== undefined }
+      const ranges = { file: file.gzip ?? file, from: (start: number) => folder.read(number, start) }
+      return { bytes: folder.read(number), isGzip: file.gzip !== undefined, ranges }
     }).pipe(Effect.mapError(({ message }) => new LedgerUnavailable({ number, reason: message })))
 
   run(): Effect.Effect<never, StoreFault> {

@@ -84,18 +84,24 @@ test("every form of a witness has those bytes when it is parsed from the disk", 
   yield* expectSameBytes(call, folder, [0, 1, 2, 3, 4, 5], alwaysOnDisk)
 })
 
-test("an answer that breaks off leaves no part behind for its repeat", function*(folder) {
-  const whole = () => answerOf({ headers, state: partsOf(2_000, 1_000) })
-  let asked = 0
-  const call = yield* nodeWith(() => ++asked === 2 ? Stream.concat(Stream.take(whole(), 20), Stream.fail(new Error("aborted"))) : whole())
-  yield* expectSameBytes(call, folder, [1], alwaysOnDisk)
-  assert.strictEqual(asked, 3)
-})
+for (const [name, end] of [["breaks off", Stream.fail(new Error("aborted"))], ["a proxy ends early", Stream.empty]]) {
+  test(`an answer that ${name} is asked for again, and leaves no part behind`, function*(folder) {
+    const whole = () => answerOf({ headers, state: partsOf(2_000, 1_000) })
+    let asked = 0
+    const call = yield* nodeWith(() => ++asked === 2 ? Stream.concat(Stream.take(whole(), 20), end) : whole())
+    yield* expectSameBytes(call, folder, [1], alwaysOnDisk)
+    assert.strictEqual(asked, 3)
+  })
+}
 
 for (
   const [name, text, words] of [
     ["a part of 18 MB", () => `{"result":{"headers":[],"state":["${"5b".repeat(9e6)}"]}}`, "the limit of 16 MiB"],
     ["no end", () => `{"result":{"headers":[],"state":["0x01"`, "has no end"],
+    ["no end after an object", () => `{"result":{"state":[],"headers":[{}`, "has no end"],
+    ["a second value", () => `{"result":{"headers":[],"state":[]}}{}`, "a wrong answer"],
+    ["an error", () => `{"error":{"message":"busy"}}`, "a wrong answer"],
+    ["a list as a part", () => `{"result":{"headers":[],"state":[["0x01"]]}}`, "a wrong answer"],
     ["a number as a part", () => `{"result":{"headers":[],"state":[1]}}`, "a wrong answer"],
     ["no state", () => `{"result":{"headers":[]}}`, "a wrong answer"],
     ["no JSON", () => "<html>", "a wrong answer"]
@@ -106,6 +112,12 @@ for (
     assert.include((yield* Effect.flip(fileOf(call, folder, [1]))).reason, words)
   })
 }
+
+test("headers that are nested without bounds are a fault, in memory and on the disk", function*(folder) {
+  const nested = "[".repeat(1e5) + "]".repeat(1e5)
+  const call = yield* nodeWith(() => inChunks(`{"result":{"state":[],"headers":[${nested}]}}`, 2 ** 16))
+  for (const each of [call, alwaysOnDisk(call)]) assert.include((yield* Effect.flip(fileOf(each, folder, [1]))).reason, "a wrong answer")
+})
 
 test("a disk that is nearly full is named, and the node is not asked again", function*(folder) {
   let asked = 0

@@ -78,6 +78,7 @@ const evmBlock = (height) => {
 
 const transientErrors = {
   "an error in unknown words": () => new Error("upstream is unhealthy"),
+  "a rate limit that names the method": () => new Error("rate limit exceeded for this method"),
   "a refused connection": () => Effect.fail(new Error("connect ECONNREFUSED")),
   "a lost request": () => Effect.never
 }

@@ -1,5 +1,5 @@
 /** How version 0.7.0 made a block's entry in a witness file, with all of it in memory. The bytes must stay the same. */
-import { Effect, Schema } from "effect"
+import { Duration, Effect, Schema } from "effect"
 import { toHex } from "viem/utils"
 import { WitnessPiece } from "../../../src/rollup/sources/ExecutionWitness.ts"
 import type { Call } from "../../../src/rollup/sources/JsonRpc.ts"
@@ -17,7 +17,7 @@ function* sortedList(name: string, unordered: WitnessPiece["keys"]): Generator<s
 }
 
 export const wholeEntry = Effect.fnUntraced(function*(call: Call, height: number) {
-  const witness = yield* call(WitnessPiece, "debug_executionWitness", [toHex(height)])
+  const witness = yield* call(WitnessPiece, "debug_executionWitness", [toHex(height)], { within: Duration.minutes(5) })
   const block = yield* call(Schema.String, "debug_getRawBlock", [toHex(height)])
   const start = `{"block":${JSON.stringify(block)},"witness":{"headers":${JSON.stringify(witness.headers ?? [])}`
   const lists = (["codes", "state", "keys"] as const).flatMap((name) => [...sortedList(name, witness[name])])

@@ -3,7 +3,7 @@ import { Effect, Logger, Option, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { keccak256 } from "viem/utils"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { down } from "../../../src/rollup/sources/Source.ts"
+import { down, unstorable } from "../../../src/rollup/sources/Source.ts"
 import { keepCheckingSource } from "../../../src/rollup/validator/SourceFitness.ts"
 
 /** Stands in for geth, which `SourceCheck`'s own tests run with both schemes. */
@@ -36,4 +36,13 @@ it.effect("a validator warns of a node with geth's default scheme, until another
     assert.lengthOf(yield* after("10 minutes"), 2)
     Object.assign(node, { scheme: "hash", isDown: false })
     assert.isEmpty(yield* after("5 minutes"))
+  }).pipe(Effect.provide([Alarms.layer, Logger.layer([])])))
+
+it.effect("a full disk is no reason to sync another node", () =>
+  Effect.gen(function*() {
+    node.scheme = "hash"
+    const witness = () => Stream.fail(unstorable({ reason: "the disk is nearly full" }))
+    yield* Effect.forkChild(keepCheckingSource({ ...source, witness }, {}))
+    yield* TestClock.adjust("10 seconds")
+    assert.isEmpty(Option.getOrThrow(yield* Stream.runHead((yield* Alarms).changes)))
   }).pipe(Effect.provide([Alarms.layer, Logger.layer([])])))

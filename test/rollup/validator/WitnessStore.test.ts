@@ -45,3 +45,20 @@ test("suspects no witness while the proofs of long batches are on time", functio
   yield* wait(300)
   assert.lengthOf(world.chain.witnessed, 40)
 })
+
+test("sends the rest of a file to a client that has its start", function*(world, validator) {
+  yield* world.after(5, { final: 2 })
+  const get = (headers) => world.client.get(`${validator.url}/witness-file?block=1`, { headers })
+  const { etag } = (yield* get({})).headers
+  for (
+    const [range, tag, status, text] of [
+      ["bytes=3-", etag, 206, "nd 1"],
+      ["bytes=3-", "\"another file\"", 200, "sound 1"],
+      ["bytes=7-", etag, 200, "sound 1"],
+      ["bytes=-3", etag, 200, "sound 1"]
+    ]
+  ) {
+    const answer = yield* get({ range, "if-range": tag })
+    assert.deepStrictEqual([answer.status, yield* answer.text], [status, text], range)
+  }
+})

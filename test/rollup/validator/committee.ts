@@ -64,7 +64,7 @@ const sourceOf = (node) => ({
 
 const folderOf = (files) => ({
   put: (number, bytes) => Effect.map(Stream.runCollect(bytes), ([file]) => (files.set(number, file), { size: file.length, sha256: sha256(file) })),
-  read: (number) => Stream.suspend(() => files.has(number) ? Stream.make(files.get(number)) : Stream.fail({ reason: "no file" })),
+  read: (number, start) => Stream.suspend(() => files.has(number) ? Stream.make(files.get(number).subarray(start)) : Stream.fail({ reason: "no file" })),
   list: Effect.sync(() => [...files.keys()]),
   forgetBefore: () => Effect.void
 })
