@@ -33,6 +33,14 @@ const restoreLinks = () => {
 
 restoreLinks()
 
+// Otherwise each script would end with ERR_UNKNOWN_FILE_EXTENSION, before lignum can check anything.
+if (!process.features.typescript && !existsSync(`${root}/node_modules/.bin/node`)) {
+  refuse(
+    `it needs Node 22.19 or newer, and this is ${process.version}. Install a newer one from https://nodejs.org. ` +
+      "On Linux, `npm ci` without --omit=optional brings Node 24"
+  )
+}
+
 const hasTools = ["typescript", "vite"].every((name) => existsSync(`${root}/node_modules/${name}`))
 
 // npm passes --global on to the install that should fetch the build's tools, which then fetches none.

@@ -11,5 +11,6 @@ export const needs = [
   { tag: "openssl", missing: unless(opensslProgram(), "They need the program openssl.") },
   { tag: "pgbouncer", missing: unless(pgbouncerProgram(), "They need PgBouncer.") },
   { tag: "browser", missing: unless(chromiumProgram(), chromiumMissing) },
+  { tag: "addresses", missing: process.platform === "linux" ? undefined : "They need many loopback addresses, which only Linux has." },
   { tag: "internet", missing: whyNoInternet() }
 ]

@@ -1,4 +1,5 @@
 // @module-tag realtime
+// @module-tag addresses
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { layer } from "@effect/vitest"
 import { Layer } from "effect"

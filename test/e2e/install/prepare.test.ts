@@ -32,9 +32,21 @@ it("restores the link to Node, which npm 10 deletes", () => {
   const root = mkdtempSync(join(tmpdir(), "lignum-prepare-"))
   onTestFinished(() => rmSync(root, { recursive: true }))
   for (const file of ["package.json", "packaging/prepare.js"]) cpSync(join(packageRoot, file), join(root, file))
-  const programs = join(root, "node_modules", `node-linux-${process.arch}`, "bin")
+  const programs = join(root, "node_modules", `node-${process.platform}-${process.arch}`, "bin")
   mkdirSync(programs, { recursive: true })
   writeFileSync(join(programs, "node"), "the program")
   assert.strictEqual(spawnSync(process.execPath, ["packaging/prepare.js"], { cwd: root, env: {} }).status, 0)
   assert.strictEqual(readFileSync(join(root, "node_modules", ".bin", "node"), "utf8"), "the program")
+})
+
+it.each([["no other Node, as on a Mac", false, 1], ["the Node of npm's package", true, 0]])("an old Node with %s", (_, isBundled, code) => {
+  const root = mkdtempSync(join(tmpdir(), "lignum-prepare-"))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  for (const file of ["package.json", "packaging/prepare.js"]) cpSync(join(packageRoot, file), join(root, file))
+  const programs = join(root, "node_modules", `node-${process.platform}-${process.arch}`, "bin")
+  mkdirSync(programs, { recursive: true })
+  if (isBundled) writeFileSync(join(programs, "node"), "the program")
+  const words = ["--no-experimental-strip-types", "packaging/prepare.js"]
+  const { status, stderr } = spawnSync(process.execPath, words, { cwd: root, env: {}, encoding: "utf8" })
+  assert.deepStrictEqual([status, stderr.includes("needs Node 22.19 or newer")], [code, !isBundled])
 })

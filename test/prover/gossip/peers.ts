@@ -96,8 +96,8 @@ export const barePeerOf = Effect.fnUntraced(function*(rollup: HintDomain): Effec
 export const barePeer: Effect.Effect<BarePeer, never, Scope.Scope> = barePeerOf(domain)
 
 /** A test in real time. A timeout interrupts it, so that its nodes do not run on beside later tests. */
-export const live = <A, E>(name: string, program: () => Effect.Effect<A, E, Scope.Scope>): void =>
-  test(name, async ({ signal }) => {
+export const live = <A, E>(name: string, program: () => Effect.Effect<A, E, Scope.Scope>, tags: Array<string> = []): void =>
+  test(name, { tags }, async ({ signal }) => {
     const exit = await Effect.runPromiseExit(Effect.scoped(program()).pipe(Effect.provide(quietly)), { signal })
     if (Exit.isFailure(exit)) throw Cause.squash(exit.cause)
   })

@@ -104,6 +104,6 @@ describe("OC-1: places for connections that others open", () => {
         })
         yield* Effect.forEach(Array.from({ length: 5 }), () => connects)
         yield* until("all newcomers are there", Effect.map(statusOf(node), ({ peers }) => peers.length === 5))
-      }))
+      }), ["addresses"])
   }
 })
