@@ -634,6 +634,14 @@ groups:
           summary: "L1 has reverted a batch that changed terms cut differently. The validator signs nothing until that is final."
           description: "Wait: Ethereum finalizes a block in about 13 minutes. If it takes much longer, check the L1 provider."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumL1FinalityStalled
+        expr: "lignum_condition{code=\"L1FinalityStalled\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "L1 has finalized nothing for 20 to 30 minutes by default, as a validator's provider tells it. A batch's price needs a finalized block, so the validator makes no batch."
+          description: "If another provider has a later finalized block, name it in `--l1`. Otherwise wait: batches resume when L1 finalizes. Runbook: docs/rollup/recovery.md#l1s-finality-stops"
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceRestarted
         expr: "lignum_condition{code=\"SourceRestarted\"} == 1"
         labels:
@@ -712,7 +720,7 @@ groups:
           severity: warning
         annotations:
           summary: "`lignum post` leaves a validator out: it does not answer, is behind, has other batches, or signs wrongly."
-          description: "If it only waits for L1 to finalize a revert, do nothing. Otherwise tell its operator. If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
+          description: "If it only waits for a block that L1 has not finalized yet, do nothing. Otherwise tell its operator. If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumTermsDiffer
         expr: "lignum_condition{code=\"TermsDiffer\"} == 1"

@@ -17,14 +17,21 @@ const group = (text: string, ...patterns: Array<string>): DefaultTheme.SidebarIt
     .map((page) => ({ text: /^# (.*)/m.exec(textOf(page))?.[1] ?? page, link: `/${page.replace(/(index)?\.md$/, "")}` }))
 })
 
+/** A long command wraps, so that a phone shows all of it. Printed tables keep their columns. */
+const wrapping = "html .vp-doc .language-sh code { white-space: pre-wrap; overflow-wrap: anywhere; width: auto }"
+
+/** Most readers run a rollup or a prover. So the project's tests and its history come after the pages for them. */
+const boostDocument = (address: string): number => /^\/(docs\/contributor\/|CHANGELOG)/.test(address) ? 0.5 : 1
+
 export default defineConfig({
   title: "lignum",
   description: "A permissionless prover network for ZK rollups",
   srcDir: "pages",
+  head: [["style", {}, wrapping]],
   // The same anchors as in the repository.
   markdown: { anchor: { slugify: (heading) => slug(heading) }, attrs: { disable: true } },
   themeConfig: {
-    search: { provider: "local" },
+    search: { provider: "local", options: { miniSearch: { searchOptions: { boostDocument } } } },
     nav: [{ text: "Manual", link: "/docs/" }, { text: "Security", link: "/SECURITY" }, { text: "Changelog", link: "/CHANGELOG" }],
     sidebar: [
       { ...group("Start", "docs/start/*.md"), collapsed: false },

@@ -27,7 +27,9 @@ export class L1Unavailable extends Schema.TaggedError<L1Unavailable>()("L1Unavai
   /** Whether no provider has the old logs, blocks or state that the request needs. Then waiting does not help. */
   historyMissing: Schema.optional(Schema.Boolean),
   /** Whether a provider gave logs that cannot be true. Asking it again may not help. */
-  logsUnusable: Schema.optional(Schema.Boolean)
+  logsUnusable: Schema.optional(Schema.Boolean),
+  /** The age of L1's finalized block in milliseconds, if the request needs a later one. */
+  finalizedAge: Schema.optional(Schema.Finite)
 }) {
   override get message() {
     return `L1 did not answer ${this.operation}: ${this.reason}`

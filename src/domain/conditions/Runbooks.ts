@@ -20,6 +20,7 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/rollup/recovery.md#a-block-that-cannot-be-read": ["SourceDown", "SourcePruned"],
   "docs/rollup/recovery.md#a-checkpoint-with-false-values": ["CheckpointDiffers"],
   "docs/rollup/recovery.md#a-lost-signing-record": ["SigningRecordIncomplete"],
+  "docs/rollup/recovery.md#l1s-finality-stops": ["L1FinalityStalled"],
   "docs/rollup/recovery.md#restart-the-ledger": ["RestartIgnored", "SourceRestarted", "TotalsTooLow"],
   "docs/rollup/recovery.md#the-chain-rolls-back": ["SourceForked"],
   "docs/rollup/recovery.md#the-chains-finality-stops": ["FinalityStalled"],

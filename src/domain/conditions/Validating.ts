@@ -48,7 +48,7 @@ const surchargeCure = (batch: number | string = "BATCH"): string =>
   "If a trace times out, raise geth's `HTTPTimeouts.WriteTimeout`. " +
   `If too few validators can count that block, the team ends the gas schedule with ${endSchedule(batch)}.`
 
-const leftOutCure = "If it only waits for L1 to finalize a revert, do nothing. Otherwise tell its operator. " +
+const leftOutCure = "If it only waits for a block that L1 has not finalized yet, do nothing. Otherwise tell its operator. " +
   "If it has moved, correct its `url` in join.json. If it does not come back, replace it with `lignum propose hand-over`."
 
 const dissentCure = (batch: number): string =>
@@ -161,6 +161,15 @@ export const validatingConditions = {
     facts: { batch: Schema.Int },
     message: ({ batch }) => `this validator cuts the batches from ${batch} on anew as soon as L1 has finalized its revert`,
     cure: () => "Wait: Ethereum finalizes a block in about 13 minutes. If it takes much longer, check the L1 provider."
+  }),
+  L1FinalityStalled: kind({
+    severity: "blocking",
+    after: "1 minute",
+    meaning: "L1 has finalized nothing for 20 to 30 minutes by default, as a validator's provider tells it. " +
+      "A batch's price needs a finalized block, so the validator makes no batch.",
+    facts: { age: Schema.Finite },
+    message: ({ age }) => `L1's newest finalized block is ${spanText(age)} old, as the provider tells it, and the next batch needs a later one`,
+    cure: () => "If another provider has a later finalized block, name it in `--l1`. Otherwise wait: batches resume when L1 finalizes."
   }),
   SourceRestarted: kind({
     severity: "blocking",

@@ -26,6 +26,9 @@ export const raisesRefund = "The rollup's team must run `lignum propose upgrade`
   "If rollup.json states too little in `market.gas` or `market.verifierGas`, the team must correct that first. " +
   "Never take the figure from receipts, because a submitter can waste gas."
 
+export const awaitL1 = "If L1 itself does not finalize, wait. Otherwise these validators need another L1 provider: " +
+  "see docs/rollup/recovery.md#l1s-finality-stops."
+
 const findPoster = "Check that the rollup makes blocks, and read the log of `lignum post` or of the sequencer."
 
 const fundPayer = (account: string): string =>
@@ -176,16 +179,19 @@ export const watchingConditions = {
       lacksQuorum: Schema.optionalKey(Schema.Boolean),
       /** Whether too many validators have `SourceForked`. */
       isForked: Schema.optionalKey(Schema.Boolean),
-      awaitsFinality: Schema.optionalKey(Schema.Boolean)
+      awaitsFinality: Schema.optionalKey(Schema.Boolean),
+      /** Whether too many validators have `L1FinalityStalled`. */
+      awaitsL1: Schema.optionalKey(Schema.Boolean)
     },
     blocks: ({ lacksQuorum = false }) => lacksQuorum,
     message: ({ age, faults = [], lacksQuorum }) =>
       [`L1 has registered no checkpoint for ${spanText(age)}${lacksQuorum ? ", and too few validators can sign" : ""}`, ...faults].join("; "),
-    cure: ({ awaitsFinality, isForked, lacksQuorum }) => {
+    cure: ({ awaitsFinality, awaitsL1, isForked, lacksQuorum }) => {
       if (isForked) {
         return "If the L2 has dropped blocks, follow docs/rollup/recovery.md#the-chain-rolls-back. Otherwise the " +
           "validators' keys may be stolen: follow docs/rollup/decisions.md#recover-from-stolen-keys at once."
       }
+      if (awaitsL1) return awaitL1
       if (lacksQuorum) return "The operators of these validators must bring them back. Each validator's page says how."
       return awaitsFinality
         ? "The chain has blocks that are not final yet. Check its finality, and read the log of `lignum post`."

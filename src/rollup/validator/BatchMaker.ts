@@ -381,7 +381,7 @@ export class BatchMaker {
     // A node that is always a minute late makes batches, too.
     const caughtUp = Making.parentNumber(this.#state.work) < head ? Effect.void : isOver("SourceBehind")
     const ended = isOver("StepFailing", "RevertNotFinal", "SourceForked", "SourcePruned", "SourceRestarted", "TotalsTooLow")
-    return Effect.all([ended, isOver("SurchargeUnknown"), caughtUp], { discard: true })
+    return Effect.all([ended, isOver("L1FinalityStalled", "SurchargeUnknown"), caughtUp], { discard: true })
   }
 
   readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault): Doing<void, StoreFault> {
@@ -396,7 +396,10 @@ export class BatchMaker {
     if (yield* store.restoreRegistered()) this.#goOnFromNewest()
     if (Making.contradictsTip(yield* this.#facts()) && (yield* store.restore(rollup.tip.hash))) this.#goOnFromNewest()
 
-    if (fault._tag !== "SourceFault") {
+    if (fault._tag === "L1Unavailable" && fault.finalizedAge !== undefined) {
+      yield* isOver("StepFailing")
+      yield* see({ _tag: "L1FinalityStalled", age: fault.finalizedAge })
+    } else if (fault._tag !== "SourceFault") {
       yield* see({ _tag: "StepFailing", step: makingBatches, failure: describeError(fault), stops: true })
     } else if (fault.code === "SourceForked") yield* this.#findFork(rollup, fault.reason)
     else yield* this.#report(fault)

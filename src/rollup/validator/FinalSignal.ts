@@ -73,17 +73,20 @@ interface History {
   readonly raises: ReadonlyArray<Signal>
 }
 
-const unknown = (reason: string): L1Unavailable => new L1Unavailable({ operation: "reading the final multiplier", reason })
+const operation = "reading the final multiplier"
+const unknown = (reason: string): L1Unavailable => new L1Unavailable({ operation, reason })
 
 /** This machine's clock is the third opinion on whether L1 is late or the chain is early. */
-const whyTooOld = (l1Final: bigint, chain: bigint, now: number): string => {
+const tooOld = (seconds: bigint, l1Final: bigint, chain: bigint, now: number): L1Unavailable => {
+  const reason = `L1's final block is ${seconds} s too old`
   const lead = 1_000 * Number(chain) - now
-  if (lead > clockTolerance) {
-    return `The chain's block is dated ${spanText(lead)} ahead of this machine's clock. If that clock is right, the team must ` +
-      "set the clock of the chain's sequencer. The batch is made when L1 has reached its time"
+  if (lead <= clockTolerance) {
+    return new L1Unavailable({ operation, reason, finalizedAge: Math.max(now - 1_000 * Number(l1Final), 0) })
   }
-  const age = Math.max(now - 1_000 * Number(l1Final), 0)
-  return `By this machine's clock, it is ${spanText(age)} old. Unless L1 itself is slow to finalize, name another provider in --l1`
+  return unknown(
+    `${reason}. The chain's block is dated ${spanText(lead)} ahead of this machine's clock. If that clock is right, the team must ` +
+      "set the clock of the chain's sequencer. The batch is made when L1 has reached its time"
+  )
 }
 
 export class FinalSignal {
@@ -149,8 +152,7 @@ export class FinalSignal {
     const final = yield* this.#l1.block("finalized")
     if (this.#epochOf(final) < epoch) {
       const seconds = epoch * BigInt(this.#rule.signalEpoch) - final.timestamp
-      const cause = whyTooOld(final.timestamp, timestamp, yield* Clock.currentTimeMillis)
-      return yield* unknown(`L1's final block is ${seconds} s too old. ${cause}`)
+      return yield* tooOld(seconds, final.timestamp, timestamp, yield* Clock.currentTimeMillis)
     }
     const from = known === undefined ? yield* this.#blockBefore(base.epoch, final) : known.final.number + 1
     const raises = [...known?.raises ?? [], ...yield* this.#l1.raises(from, final.number)]

@@ -108,6 +108,7 @@ const headlinesOf = ({ l1: { time }, progress, settling: { deadlines, isWoundDow
   VerifiersOff: isWoundDown ? "the rollup is wound down" : "settling is switched off",
   SettlementOverdue: `a final block has waited for ${spanText(progress.wait ?? 0)}`,
   FinalityStalled: "the chain's blocks do not become final",
+  L1FinalityStalled: "L1's blocks do not become final",
   BacklogGrowing: "settlement falls behind",
   BatchesLate: "behind the chain",
   ValidatorBehind: "a validator is behind the chain",

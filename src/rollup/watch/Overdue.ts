@@ -7,6 +7,7 @@
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import { gwei } from "../../domain/AmountText.ts"
 import { type Condition, cureOf, explainCondition } from "../../domain/Condition.ts"
+import { awaitL1 } from "../../domain/conditions/Watching.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { pausedAfter } from "../../domain/source/Pause.ts"
 import { isOverdue } from "../../domain/source/PlannedWait.ts"
@@ -63,7 +64,7 @@ function* validatorCauses(validators: ReadonlyArray<Informant>, { stage }: Oldes
     const names = namesOf(same.filter(({ name }, i) => name !== same[i - 1]?.name))
     yield {
       text: `${code} at ${names}: ${same[0]!.message}`,
-      cure: `The operator of ${names} must end ${code}, as that validator's page says.`
+      cure: code === "L1FinalityStalled" ? awaitL1 : `The operator of ${names} must end ${code}, as that validator's page says.`
     }
   }
   const silent = validators.filter(({ isSilent }) => isSilent)

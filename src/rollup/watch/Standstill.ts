@@ -4,7 +4,7 @@
  * The wait of `Progress.ts` begins when a block is final at a validator. So it stays zero while the chain finalizes
  * nothing, and while the validators are down or cut off from the chain. Neither must pass for a chain without users.
  */
-import type { Condition } from "../../domain/Condition.ts"
+import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Informant } from "./Progress.ts"
 import type { Summary } from "./Status.ts"
@@ -60,9 +60,10 @@ const faultOf = ({ isSilent, name, report }: Informant): ReadonlyArray<string> =
   return alarm === undefined ? [] : [`${name} has ${excerpt(alarm.code)}: ${excerpt(alarm.message)}`]
 }
 
-const isQuorumForked = (summary: Summary, validators: ReadonlyArray<Informant>): boolean => {
-  const forked = validators.filter(({ isSilent, report }) => !isSilent && report?.alarms.some(({ code }) => code === "SourceForked"))
-  return forked.length > 0 && leavesNoQuorum(forked.length, summary)
+/** Whether so many validators have an alarm that the others are no quorum. */
+const stopsQuorum = (alarm: ConditionCode, summary: Summary, validators: ReadonlyArray<Informant>): boolean => {
+  const stopped = validators.filter(({ isSilent, report }) => !isSilent && report?.alarms.some(({ code }) => code === alarm))
+  return stopped.length > 0 && leavesNoQuorum(stopped.length, summary)
 }
 
 /** If too many validators contradict L1, as after a theft of their keys, checkpoints have stalled although none is late yet. */
@@ -72,7 +73,7 @@ export const withForkedQuorum = (
   validators: ReadonlyArray<Informant>
 ): ReadonlyArray<Condition> => {
   const isKnown = conditions.some(({ _tag }) => _tag === "CheckpointsStalled")
-  if (isKnown || !isQuorumForked(summary, validators)) return conditions
+  if (isKnown || !stopsQuorum("SourceForked", summary, validators)) return conditions
   return [...conditions, { _tag: "CheckpointsStalled", age: summary.l1.time - summary.settling.lastCheckpointAt }]
 }
 
@@ -84,6 +85,7 @@ export const withStallCauses = (
 ): ReadonlyArray<Condition> => {
   const faults = validators.flatMap(faultOf)
   const causes = { faults, lacksQuorum: leavesNoQuorum(faults.length, summary), awaitsFinality: awaitsFinality(validators) }
-  const fork = isQuorumForked(summary, validators) && { isForked: true }
-  return conditions.map((condition) => condition._tag === "CheckpointsStalled" ? { ...condition, ...causes, ...fork } : condition)
+  const fork = stopsQuorum("SourceForked", summary, validators) && { isForked: true }
+  const l1 = stopsQuorum("L1FinalityStalled", summary, validators) && { awaitsL1: true }
+  return conditions.map((condition) => condition._tag === "CheckpointsStalled" ? { ...condition, ...causes, ...fork, ...l1 } : condition)
 }

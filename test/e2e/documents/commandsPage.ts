@@ -1,5 +1,5 @@
 /** Makes `docs/reference/commands.md` from the commands' help. */
-import { Option } from "effect"
+import { Array, Option } from "effect"
 
 const guides = [
   [["devnet"], "[Try the devnet](../start/devnet.md), [Rehearse with your L2](../rollup/rehearsal.md)"],
@@ -33,31 +33,55 @@ const tableOf = (head, rows) => {
   return rows.length === 0 ? [] : [lines.join("\n")]
 }
 
+/** A type in angle brackets already lists the choices. */
+const meaningOf = (description, type) => {
+  const text = Option.getOrElse(description, () => "")
+  return type.startsWith("<") ? text.replace(/ \(choices: .*\)$/, "") : text
+}
+
 const flagRow = ({ aliases, description, name, type }) => [
   code(`--${name}${type === "boolean" ? "" : ` ${type.startsWith("<") ? type : `<${type}>`}`}`),
-  Option.getOrElse(description, () => "") + (aliases.length === 0 ? "" : `. Alias: ${aliases.map(code).join(", ")}`)
+  meaningOf(description, type) + (aliases.length === 0 ? "" : `. Alias: ${aliases.map(code).join(", ")}`)
 ]
 
 const argumentRow = ({ description, name }) => [code(`<${name}>`), Option.getOrElse(description, () => "")]
 
-const commandTables = (path, { subcommands = [] }) =>
-  subcommands.flatMap(({ commands, group }) => [
-    ...group === undefined ? [] : [`${group.replace(/^t/, "T")}:`],
-    ...tableOf(["command", "does"], commands.map(({ description, name }) => [`[${code(name)}](#${path.replaceAll(" ", "-")}-${name})`, description]))
-  ])
+const anchorOf = (heading) => `#${heading.toLowerCase().replaceAll("'", "").replaceAll(" ", "-")}`
+
+const groupLine = ({ commands, group }) => {
+  const links = commands.map(({ name }) => `[${code(name)}](${anchorOf(`lignum ${name}`)})`)
+  return `- ${group.replace(/^t/, "T")}: ${links.join(", ")}.`
+}
+
+/** The options that at least three of some commands explain in the same words. Each name has its most frequent meaning. */
+const sharedBy = (commands) => {
+  const alike = Map.groupBy(commands.flatMap(([, { flags }]) => flags), (flag) => flagRow(flag).join())
+  const frequent = [...alike.values()].filter(({ length }) => length >= 3).toSorted((one, other) => other.length - one.length)
+  return Array.dedupeWith(frequent.map(([flag]) => flag), (one, other) => one.name === other.name)
+}
+
+/** A prover's `--config` and `--l1` differ from a team's, so each has its own table. */
+const readersOf = (root, commands) => {
+  const { commands: ofProver } = root.subcommands.find((group) => group.commands.some(({ name }) => name === "node"))
+  const headingOf = ([path]) => ofProver.some(({ name }) => name === path.split(" ")[1]) ? "A prover's options" : "A team's options"
+  return [...Map.groupBy(commands, headingOf)].map(([heading, own]) => ({ heading, own, shared: sharedBy(own) }))
+}
 
 const exampleText = ({ command, description }) => description === undefined ? command : `# ${description}\n${command}`
 
-const sectionOf = ([path, help]) => {
+const sectionOf = ([path, help], { heading, shared }) => {
   const { args = [], description, examples = [], flags, usage } = help
   const guide = guides.find(([names]) => names.includes(path.replace("lignum ", "")))
+  const [own, common] = [false, true].map((isShared) => {
+    return flags.filter((flag) => shared.some((each) => flagRow(each).join() === flagRow(flag).join()) === isShared)
+  })
   return [
     `${"#".repeat(path.split(" ").length)} ${path}`,
     `${prose(description)}.${guide === undefined ? "" : ` See ${guide[1]}.`}`,
-    `Usage: ${code(usage)}`,
+    ...args.length === 0 ? [] : [`Usage: ${code(usage)}`],
     ...examples.length === 0 ? [] : [`\`\`\`sh\n${examples.map(exampleText).join("\n\n")}\n\`\`\``],
-    ...commandTables(path, help),
-    ...tableOf(["option", "meaning"], [...args.map(argumentRow), ...flags.map(flagRow)])
+    ...tableOf(["option", "meaning"], [...args.map(argumentRow), ...own.map(flagRow)]),
+    ...common.length === 0 ? [] : [`[Shared options](${anchorOf(heading)}): ${common.map(({ name }) => code(`--${name}`)).join(", ")}.`]
   ]
 }
 
@@ -68,15 +92,18 @@ const introduction = `# Commands
 Run \`lignum COMMAND\` where lignum is [installed](../start/install.md), or \`npm run -s lignum -- COMMAND\` in a clone.
 [Errors](errors.md) has the exit codes.`
 
-const shared = `## Shared options
+const sharedOptions = `## Shared options
 
-A prover's commands read \`prover.json\` in the working directory, and a team's commands \`rollup.json\`, unless \`--config\`
-names another file. A prover's commands also take a flag for each field of [the configuration](configuration.md).
+A prover's commands take a flag for each field of [the configuration](configuration.md).
 \`LIGNUM_ANVIL\` selects another anvil.
 
-An option has the same name in each command, and its former names work as aliases. Every command takes these:`
+An option has the same name in each command, and its former names work as aliases. Every command takes the first
+table's options, and names those that it takes of the other two.`
 
 export const commandsPage = ([[, root], ...commands]) => {
   const globals = tableOf(["option", "meaning"], root.globalFlags.map(flagRow))
-  return `${[introduction, ...commandTables("lignum", root), shared, ...globals, ...commands.flatMap(sectionOf)].join("\n\n")}\n`
+  const readers = readersOf(root, commands)
+  const tables = readers.flatMap(({ heading, shared }) => [`### ${heading}`, ...tableOf(["option", "meaning"], shared.map(flagRow))])
+  const sections = commands.flatMap((command) => sectionOf(command, readers.find(({ own }) => own.includes(command))))
+  return `${[introduction, root.subcommands.map(groupLine).join("\n"), sharedOptions, ...globals, ...tables, ...sections].join("\n\n")}\n`
 }

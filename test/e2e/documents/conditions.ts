@@ -1,6 +1,7 @@
 /**
  * Makes `docs/reference/conditions.md` from the table of conditions.
  */
+import { capitalize } from "effect/String"
 import { conditionCodes, conditions, severitiesOf, type Severity, usualCureOf } from "../../../src/domain/Condition.ts"
 import { postingConditions } from "../../../src/domain/conditions/Posting.ts"
 import { runbookOf } from "../../../src/domain/conditions/Runbooks.ts"
@@ -13,19 +14,45 @@ const meaningOf = ({ after, attempts, expires, meaning }) =>
   [meaning, after && `*After ${after}${attempts ? ` and ${attempts} attempts` : ""}.*`, expires && `*Ends unless it recurs within ${expires}.*`].filter(Boolean)
     .join(" ")
 
-const cureOf = (code) => usualCureOf(code) + (runbookOf(code)?.replace(/^docs(.*)/, " [Runbook](..$1)") ?? "")
+/** Their runbooks have each step of the advice that the alarm prints. */
+const inRunbook = new Set([
+  "DebtNotAccepted",
+  "FinalityStalled",
+  "HostLacksKeys",
+  "JobQuarantined",
+  "L1FinalityStalled",
+  "MoneyDiffers",
+  "PriceAtCeiling",
+  "PriceRaised",
+  "ProofsReplaced",
+  "RestartIgnored",
+  "SigningRecordIncomplete",
+  "SourceRestarted",
+  "SuccessorNamed",
+  "SuccessorPending"
+])
 
-const rollupTable = (kinds) => `| code | severity | means | do |
-| --- | --- | --- | --- |
-${Object.entries(kinds).map(([code, kind]) => `| \`${code}\` | ${severitiesOf(code).join(" or ")} | ${meaningOf(kind)} | ${cureOf(code)} |\n`).join("")}`
+const cureOf = (code): string => {
+  const link = runbookOf(code)?.replace(/^docs/, "..")
+  if (link === undefined) return usualCureOf(code)
+  return inRunbook.has(code) ? `Follow [the runbook](${link}).` : `${usualCureOf(code)} [Runbook](${link})`
+}
 
-const table = (severity: Severity): string => `| code | means | do |
-| --- | --- | --- |
-${
+/** A heading gives each alarm an address, and its own result in the site's search. */
+const sectionOf = (marks: string, code, lead = ""): string => `${marks} ${code}
+
+${lead}${meaningOf(conditions[code])}
+
+**Do:** ${cureOf(code)}
+`
+
+const rollupSections = (kinds): string =>
+  Object.keys(kinds).map((code) => sectionOf("####", code, `**${capitalize(severitiesOf(code).join(" or "))}.** `)).join("\n")
+
+const sections = (severity: Severity): string =>
   conditionCodes.filter((code) => !(code in ofRollup) && conditions[code].severity === severity)
-    .map((code) => `| \`${code}\` | ${meaningOf(conditions[code])} | ${cureOf(code)} |\n`)
-    .join("")
-}`
+    .map((code) => sectionOf("###", code))
+    .join("\n")
 
 export const conditionsPage = (): string => `# Conditions
 
@@ -36,23 +63,23 @@ lignum names each condition that needs you by a code, which stays the same while
 - *After* says how long a condition must last before it is an alarm; at the node's start, it is one at once. An alarm ends with its condition.
   The node meets some conditions only while it tries something. Such an alarm also ends when it has not *recurred* for the stated time.
 
-The first three tables are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them, and [the glossary](glossary.md) explains lignum's terms.
+The first three parts are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them, and [the glossary](glossary.md) explains lignum's terms.
 
 ## Fatal
 
 Waiting does not end these conditions, so the node does not start. It says what to do, and exits with 2.
 
-${table("fatal")}
+${sections("fatal")}
 ## Blocking
 
-The node cannot prove or cannot settle. It goes on by itself once the cause is gone. Some rows name a case that is only a warning.
+The node cannot prove or cannot settle. It goes on by itself once the cause is gone. Some name a case that is only a warning.
 
-${table("blocking")}
+${sections("blocking")}
 ## Warnings
 
-The node works, but you should act. Some of these become blocking, where their row says so.
+The node works, but you should act. Some of these become blocking, where their text says so.
 
-${table("warning")}
+${sections("warning")}
 ## A rollup's conditions
 
 \`lignum watch\`, \`lignum post\` and the validators log their alarms as a node does, and [serve them](api.md#a-rollups-programs). For L1, its providers and
@@ -62,10 +89,10 @@ failing steps, they use a node's codes.
 
 All three programs raise these.
 
-${rollupTable(watchingConditions)}
+${rollupSections(watchingConditions)}
 ### Posting
 
-${rollupTable(postingConditions)}
+${rollupSections(postingConditions)}
 ### Validators and their chain
 
-${rollupTable(validatingConditions)}`
+${rollupSections(validatingConditions)}`

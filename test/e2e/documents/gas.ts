@@ -23,25 +23,18 @@ const table = (subject: string, rows: Readonly<Record<string, number>>): string 
 
 const updates = () => ({
   "8 blocks, ending at a checkpoint": update("8 blocks, END checkpointed"),
-  "the same, paying accounts for the first time": update("8 blocks, END checkpointed, new accounts"),
   "the same, opening a redundancy turn": update("8 blocks, END checkpointed, redundancy turn"),
-  "the same, with age bonuses": update("8 blocks, END checkpointed, with bonuses"),
   "8 blocks and an ancestry proof": update("8 blocks, one ancestry proof"),
   "1 block and an ancestry proof": update("1 block, one ancestry proof"),
   "a redundant proof of 8 blocks": update("8 blocks, redundant"),
-  "the same, if its holder never earned before": update("8 blocks, redundant, new account"),
   "a lost race, 1 block": update("1 block, behind the tip"),
-  "a lost race, 2 blocks": update("2 blocks, behind the tip"),
-  "a lost race, 3 blocks": update("3 blocks, behind the tip"),
   "a lost race, 8 blocks": update("8 blocks, behind the tip")
 })
 
 const marketUpdates = () => ({
   "8 blocks, refunded by the settlement fund": market("8 blocks, refunded"),
   "the same, opening a redundancy turn": market("8 blocks, refunded, redundancy turn"),
-  "with that turn, filled pots and a rollover": market("8 blocks, refunded, redundancy turn, filled pots, rollover"),
-  "with that turn and assigned blocks": market("8 blocks, refunded, redundancy turn, assigned"),
-  "with all of these at once": market("8 blocks, every rule at once"),
+  "with that turn, filled pots, a rollover and assigned blocks": market("8 blocks, every rule at once"),
   "what led runs add to an update": snapshot("Bookings")("8 blocks, led") - snapshot("Bookings")("8 blocks, open race")
 })
 
@@ -74,7 +67,7 @@ const rollups = () => ({
 export const gasPage = (): string => `# Gas
 
 This page is generated from \`contracts/snapshots\`, which \`npm run -s contracts\` measures under the rules of Osaka.
-[performance.md](../contributor/performance.md#proving) has the gas of merged proofs.
+[performance.md](../contributor/performance.md#gas-that-no-snapshot-records) has the gas of merged proofs.
 
 ## State updates
 

@@ -101,6 +101,12 @@ describe("the alarm", () => {
     ["a lone claim", [validator("a", 0.1), validator("b", 3), validator("c", null)], {}, /only known at b\. The operator of b/],
     ["an empty fund", [validator("a", 3)], { fund: 0n }, /the settlement fund holds 0 ETH.*The team must pay/],
     ["stalled finality", [validator("a", 3, { quietFor: 3 * hour, unfinalFor: hour })], idle, /later blocks are not final.*finality stops/],
+    [
+      "no finality on L1",
+      [validator("a", 3, { newestBatch: 4, ...alarms("L1FinalityStalled") })],
+      idle,
+      /L1FinalityStalled at a: .*If L1 itself does not finalize, wait/
+    ],
     ["an empty account", [validator("a", 3)], { ...idle, balance: 0n }, /the paying account holds 0 ETH.*Send ether to 0x99/],
     ["no verifier", [validator("a", 3)], { hasVerifier: false }, /all verifiers are switched off.*must install a successor/]
   ])("names the place, the cause and who must act: %s", (_, validators, changes, text) => {

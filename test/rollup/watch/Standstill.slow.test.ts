@@ -55,6 +55,27 @@ test("a chain whose head grows while its finality stands is never idle, and bloc
   assert.strictEqual((yield* world.settleNext()).number, 2)
 })
 
+test("while L1 does not finalize, the validator and the watcher name that cause, and all resumes by itself", function*(world, validator) {
+  const { rollup } = world.join
+  world.join.rollup = { ...rollup, parameters: { ...rollup.parameters, signalEpoch: 60 } }
+  world.finalizesUpTo = 0
+  yield* validator.start()
+  const alarms = yield* startPost(world)
+  yield* wait(80)
+  yield* world.after(120, { final: 8 })
+  assert.strictEqual((yield* validator.offer).newest, 5)
+  const [own, ...others] = yield* validator.alarms()
+  assert.deepStrictEqual([own.cause._tag, own.severity, others], ["L1FinalityStalled", "blocking", []])
+  assert.match(`${own.message}. ${own.cure}`, /finalized block is \d min old.*recovery.md#l1s-finality-stops/)
+  const { CheckpointsStalled: { cure, message }, ValidatorFailing } = yield* alarms
+  assert.match(`${message}. ${cure}`, /has L1FinalityStalled.*If L1 itself does not finalize, wait/)
+  assert.include(ValidatorFailing.message, "L1's newest finalized block")
+
+  world.finalizesUpTo = Infinity
+  yield* wait(30)
+  assert.deepStrictEqual([yield* validator.codes(), (yield* validator.offer).newest], [[], 8])
+})
+
 test("a quiet chain whose finality is a depth is idle, although its head is ahead", function*(world, validator) {
   yield* world.after(20, { final: 2, head: 14 })
   yield* world.post(2)

@@ -45,6 +45,7 @@ export const alsoTested: ReadonlyArray<readonly [tests: RegExp, ...paths: Array<
   [/guides\/(Lifecycle|Upgrade)\./, "test/e2e/guides/lifecycle/", "src/rollup/", "examples/repair/"],
   [/^test\/e2e\/(install\/|package\.)/, "packaging/", "package", "flake.", "docs/start/"],
   [/^test\/e2e\/(containers|ops)\//, "Dockerfile", "ops/", "packaging/"],
+  [/documents\/Site\./, "site/", "docs/"],
   [/^test\/e2e\/bench\//, "bench/"],
   [/^test\/e2e\/(attacks|chaos|fuzz|shapes|journey|operators)/, "src/prover/"],
   [/^test\/e2e\/(merges|operators|scenarios)/, "src/devnet/"]
