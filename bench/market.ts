@@ -7,6 +7,7 @@ import { hour } from "../src/laboratory/market/Experiments.ts"
 import { covers, type FeeSeries, startOf } from "../src/laboratory/market/FeeSeries.ts"
 import { fittedFees, spikeWeeks } from "../src/laboratory/market/FittedFees.ts"
 import { readFees } from "../src/laboratory/market/Recordings.ts"
+import { batchCap } from "./market/cap.ts"
 import { costRise, costRiseAmongNodes } from "./market/configured.ts"
 import { combined, heldRuns, kzgBatch, lateness, stallAndVote, userProver } from "./market/drains.ts"
 import { engines, replay, speed } from "./market/engines.ts"
@@ -34,6 +35,7 @@ const parts: Readonly<Record<string, Part>> = {
   "user-prover": userProver,
   "stall-and-vote": stallAndVote,
   "kzg-batch": kzgBatch,
+  "batch-cap": batchCap,
   combined,
   outlook,
   sharing,
@@ -49,6 +51,7 @@ const runOnce: ReadonlyArray<string> = [
   "cost-rise-nodes",
   "held-run-nodes",
   "kzg-batch",
+  "batch-cap",
   "one-provider",
   "outlook",
   "led-chance",

@@ -7,6 +7,7 @@ import { ProverPrice } from "../../src/domain/Amount.ts"
 import { usualReserveDays } from "../../src/domain/fees/CostRise.ts"
 import { usualMarket } from "../../src/domain/fees/Liveness.ts"
 import { assumedSpeed, deriveSizes, forecast, type ProofSpeed } from "../../src/domain/source/Sizing.ts"
+import type { Traffic } from "../../src/domain/source/Traffic.ts"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
 import { hour, inWei, provers, run, type Trial, trial, withRelay } from "../../src/laboratory/market/Experiments.ts"
 import { type Group, type Market, marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
@@ -23,15 +24,20 @@ import { priceForWorkers } from "../../src/rollup/forecast/WorkerPrice.ts"
 import type { Bar } from "../Report.ts"
 import { type Part, withoutBar } from "./Part.ts"
 
-const traffic = { blockTime: 2_000, gas: [45e6] }
+interface Chain {
+  readonly traffic: Traffic
+  /** The most batches in an update. */
+  readonly maxBlocks: number
+}
 
-/** As the SP1 example. */
-const system = { id: "sp1", merges: true, maxBlocks: 64 }
+const likeBase: Chain = { traffic: { blockTime: 2_000, gas: [45e6] }, maxBlocks: 64 }
 
 const termsOf = (json: object): RollupTerms => withDefaults(2, Schema.decodeUnknownSync(RollupTerms)(json), { ...json, source: {} })
 
 /** The team has answered with the scenario's cost of a worker. Each of three provers has the printed workers. */
-export const configured = (usual: Setting, ledRuns: boolean, speed: Partial<ProofSpeed> = {}): Setting => {
+export const configured = (usual: Setting, ledRuns: boolean, speed: Partial<ProofSpeed> = {}, chain: Chain = likeBase): Setting => {
+  const { maxBlocks, traffic } = chain
+  const system = { id: "sp1", merges: true, maxBlocks }
   const { etherPrice, l1: { fork }, provers: [{ costPerHour }] } = usual.scenario
   const json = { market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ...ledRuns && { ledRuns } }, settleWithin: "1 hour" }
   const unsized = termsOf({ ...json, blockGas: 2, blockTime: "1 second", checkpointInterval: 1 })

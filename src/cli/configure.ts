@@ -21,6 +21,7 @@ import { answerWithin } from "../prover/checks/Check.ts"
 import { likelyMistakes } from "../rollup/config/Mistakes.ts"
 import { decodeDraft, readValidatorFile } from "../rollup/config/readRollupFile.ts"
 import type { RollupFile } from "../rollup/config/RollupFile.ts"
+import { readSpeed } from "../rollup/config/Workload.ts"
 import { reviewSource, sourceWarnings } from "../rollup/deploy/SourceReview.ts"
 import { faultOfEvmSchedule } from "../rollup/sources/CallCounter.ts"
 import { openSource } from "../rollup/sources/openSource.ts"
@@ -185,7 +186,8 @@ export const configure = Command.make(
     const wanted = { ...yield* rollupJson(given, answers, chainId), ...developmentKeys && { developmentKeys } }
 
     const source = yield* decodeConfiguration(SourceSection, "--finality")(wanted.source)
-    const findings = yield* reviewSource({ source, l1: { chainId, url: answers.l1 } }, answers.source, { isNew: true })
+    const { maxBlockGas } = yield* readSpeed(answers.keys)
+    const findings = yield* reviewSource({ source, maxBlockGas, l1: { chainId, url: answers.l1 } }, answers.source, { isNew: true })
     // A node's other faults do not change the file, so they are only warnings.
     const isWrongChain = findings.some(({ result, subject }) => result === "fault" && /^(final block|chain id)$/.test(subject))
     if (isWrongChain) yield* reportSource(findings, false)

@@ -18,6 +18,9 @@ export const withBlockTime = (times: ProofTimes, gasPerSecond: number, blockGas:
 /** A single block may exceed a full batch. Its time limits are then longer by this factor. */
 export const limitFactor = (proverGas: number, blockGas: number): number => Math.max(proverGas / blockGas, 1)
 
+/** A request's deadline is this part of its time limit, so that a command can fail one request before all are lost. */
+export const deadlineShare = 0.9
+
 /** A default time limit doubles with each attempt that it has ended, but at most so often. */
 export const mostDoublings = 3
 

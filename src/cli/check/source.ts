@@ -8,6 +8,7 @@ import { dirname, resolve } from "node:path"
 import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
 import { ConfigurationUnusable, decodeDocument } from "../../platform/config/ConfigurationFile.ts"
 import { readRollupDocument, statedIn } from "../../rollup/config/readRollupFile.ts"
+import { readSpeed } from "../../rollup/config/Workload.ts"
 import { reviewSource, type SourcedRollup } from "../../rollup/deploy/SourceReview.ts"
 import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
 import { knownStart, SourceSection } from "../../rollup/sources/SourceSection.ts"
@@ -20,6 +21,7 @@ import * as Shared from "../sharedFlags.ts"
 /** A team can check its chain before it has validators or keys. */
 const Sections = Schema.Struct({
   source: Schema.optionalKey(SourceSection),
+  proofSystems: Schema.optionalKey(Schema.Array(Schema.Struct({ keys: Schema.optionalKey(Schema.String) }))),
   l1: Schema.optionalKey(Schema.Struct({ chainId: Schema.Int, url: Schema.optionalKey(HttpUrls) }))
 })
 
@@ -30,18 +32,23 @@ const withoutSource = (path: string): ConfigurationUnusable =>
 
 const readConfig = Effect.fnUntraced(function*(path: string): Reading {
   const document = yield* readRollupDocument(path)
-  const { l1, source } = yield* decodeDocument(Sections, { ...document, json: statedIn(document) }, "ignore")
+  const { l1, proofSystems, source } = yield* decodeDocument(Sections, { ...document, json: statedIn(document) }, "ignore")
   if (source === undefined) return yield* withoutSource(path)
   const start = source.start ?? (yield* knownStart(document.folder, true))
   const joinPath = resolve(dirname(path), "join.json")
-  const { changes = [] } = existsSync(termsBeside(path)) && existsSync(joinPath) ? yield* readJoin(joinPath) : {}
-  return { l1, changes, source: { ...source, ...start && { start } } }
+  const hasTerms = existsSync(termsBeside(path)) && existsSync(joinPath)
+  const deployed = readJoin(joinPath)
+  const { batchGas, changes = [] } = yield* hasTerms ? deployed : Effect.orElseSucceed(deployed, (): SourcedRollup => ({}))
+  const keys = proofSystems?.[0]?.keys
+  const { maxBlockGas } = keys === undefined ? {} : yield* readSpeed(resolve(document.folder, keys))
+  return { l1, changes, batchGas, maxBlockGas, source: { ...source, ...start && { start } } }
 })
 
 const readJoin = Effect.fnUntraced(function*(path: string): Reading {
   const join = yield* readJoinFile(path)
   if (join.source === undefined) return yield* withoutSource(path)
-  return { source: join.source, changes: yield* readTermsIfAny(termsBeside(path), join) }
+  const changes = yield* readTermsIfAny(termsBeside(path), join)
+  return { source: join.source, changes, batchGas: Number((changes.at(-1) ?? join.rollup).blockGas) }
 })
 
 const findRollup = Effect.fnUntraced(function*(config: string | undefined, join: string | undefined, node: string): Reading {

@@ -15,6 +15,7 @@ import { applyMarket } from "../../rollup/config/MarketChecks.ts"
 import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
 import type { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { assumedFacts, readSpeed, sourceWorkload } from "../../rollup/config/Workload.ts"
+import { capFacts } from "../../rollup/forecast/CapFacts.ts"
 import { forecastRollup, type Plan } from "../../rollup/forecast/Forecast.ts"
 import { presentGas } from "../../rollup/forecast/GasPrice.ts"
 import { proposeRise, reserveFact, withRise } from "../../rollup/forecast/Reserve.ts"
@@ -80,6 +81,7 @@ export const previewDraft = Effect.fnUntraced(function*(
     signalIdle,
     facts: [
       ...facts,
+      ...capFacts(plan),
       ...worstDayFacts(plan),
       ...voteFacts(plan.terms, Duration.sum(usualFlagAfter, draft.source!.signalDelay)),
       reserveFact(plan.terms),

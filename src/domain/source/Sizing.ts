@@ -55,6 +55,8 @@ export interface Workload {
   readonly longestLead?: number | undefined
   /** Whether batches that are over half full raise the price. */
   readonly pricesDemand?: boolean | undefined
+  /** The gas from which a batch's witness can be too large for nodes. */
+  readonly witnessCap?: number
 }
 
 export interface Sizes extends BatchSize {
@@ -67,6 +69,8 @@ export interface Forecast {
   /** The time that the largest update takes, and the chain's time that it covers. */
   readonly updateTime: number
   readonly updateSpan: number
+  /** Whether updates keep up only while different provers lead the runs. */
+  readonly needsRivals: boolean
   /** From an update's last block until L1 has the update, and from its first block. Infinite if updates fall behind. */
   readonly delay: number
   readonly wait: number
@@ -85,6 +89,9 @@ export const room = 2
 /** From a batch to its checkpoint on L1, and from a finished update to its third confirmation. */
 const checkpointTime = 36_000
 const sendingTime = 48_000
+
+/** A node waits for the confirmations of its own update. The next leader begins as soon as an L1 block has it. */
+const handOverTime = 12_000
 
 /** Workers that are always busy never catch up after a delay. */
 export const workerLoad = 0.9
@@ -113,7 +120,8 @@ const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes,
   // A node that is behind joins several usual updates into one.
   const timeOf = (joined: number): number => (joined - 1) * mergeTime + speed.encodeTime + sendingTime
   const most = longestLead === undefined ? Math.max(Math.floor(maxBlocks / blocksPerUpdate), 1) : 1
-  const keepsUp = timeOf(most) <= most * usualSpan
+  const updateTime = longestLead === undefined ? timeOf(most) : speed.encodeTime + handOverTime
+  const keepsUp = updateTime <= most * usualSpan
   const needed = keepsUp && timeOf(1) > usualSpan ? (timeOf(1) - mergeTime) / (usualSpan - mergeTime) : 1
   const joined = keepsUp ? Math.min(Math.max(needed, checkpointInterval / blocksPerUpdate), most) : most
 
@@ -134,8 +142,9 @@ const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes,
   const checkpointGas = Number(paidCheckpointGas(gas.fork) + gas.checkpoint)
   return {
     batch,
-    updateTime: timeOf(most),
+    updateTime,
     updateSpan: most * usualSpan,
+    needsRivals: keepsUp && timeOf(most) > most * usualSpan,
     delay,
     wait,
     pauseWait: Math.max(wait, pauseWait),
@@ -208,7 +217,9 @@ function* candidates(workload: Workload, wanted: number, stated: Partial<Sizes>)
       const checkpointInterval = stated.checkpointInterval ?? Math.min(settling.blocksPerUpdate, workload.system.maxBlocks)
       const sizes = { ...size, settling, checkpointInterval }
       // The alarm comes at twice the wanted wait.
-      const least = ({ pauseWait, wait }: Forecast): number => Math.max(wait / plannedPart, pauseWait / 2)
+      const least = ({ needsRivals, pauseWait, wait }: Forecast): number => {
+        return needsRivals ? Infinity : Math.max(wait / plannedPart, pauseWait / 2)
+      }
       const wait = Math.max(least(forecastAt(workload, sizes, slowPace)), least(forecastAt(workload, sizes, busyPace)))
       yield { sizes, wait, gasADay: forecastAt(workload, sizes, pace).gasADay }
     }

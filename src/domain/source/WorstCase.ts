@@ -1,5 +1,5 @@
 /**
- * How long the costliest blocks take one worker, and whether a node's time limits bear them. Times are in milliseconds.
+ * How long the costliest known blocks take one worker, and whether a node's time limits bear them. Times are in milliseconds.
  *
  * A batch has at least one block, so only the L2's gas limit bounds the work of a block. A schedule makes most costly
  * work count as prover gas, which ends a batch early, and lengthens its time limit. But it never covers all work.
@@ -8,7 +8,7 @@
  * 45 million gas then takes nearly half an hour. Without a schedule, a batch of 1,000 million such gas takes 10 hours.
  */
 import { Schema } from "effect"
-import { attemptsFor, limitFactor } from "../ProofTimes.ts"
+import { attemptsFor, deadlineShare, limitFactor } from "../ProofTimes.ts"
 import { type ProofSpeed, provingTime } from "./Sizing.ts"
 import type { GasSchedule } from "./Surcharge.ts"
 
@@ -27,6 +27,8 @@ export interface WorstProof {
   readonly attempt: number | undefined
   /** The time of the attempts before that one. */
   readonly lostTime: number
+  /** The `timeouts.prove` with which the first attempt suffices. */
+  readonly neededLimit: number
 }
 
 export interface WorstCase {
@@ -59,10 +61,11 @@ export const worstCase = (speed: ProofSpeed, { blockGas, firstBlockGas, gasLimit
   /** Of all batches with that work, the one with the least prover gas has the shortest limit. */
   const proofOf = (work: number): WorstProof => {
     const time = provingTime(speed, work)
-    const limit = timeLimit && timeLimit * limitFactor(work / ofProverGas, firstBlockGas)
-    if (limit === undefined) return { time, attempt: undefined, lostTime: 0 }
-    const attempt = attemptsFor(time, limit)
-    return { time, attempt, lostTime: limit * (2 ** (attempt - 1) - 1) }
+    const share = deadlineShare * limitFactor(work / ofProverGas, firstBlockGas)
+    const neededLimit = time / share
+    if (timeLimit === undefined) return { time, attempt: undefined, lostTime: 0, neededLimit }
+    const attempt = attemptsFor(neededLimit, timeLimit)
+    return { time, attempt, lostTime: share * timeLimit * (2 ** (attempt - 1) - 1), neededLimit }
   }
   const block = gasLimit * ofGas
   return { block: proofOf(block), batch: proofOf(Math.max(block, blockGas * ofProverGas)) }

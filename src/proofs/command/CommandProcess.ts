@@ -2,6 +2,7 @@
  * One process of a command that speaks protocol 2, from its start to its end.
  */
 import { Clock, Deferred, Duration, Effect, Exit, Queue, Result, Schema, type Scope } from "effect"
+import { deadlineShare } from "../../domain/ProofTimes.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { startProgram } from "../../platform/process/ResidentProgram.ts"
 import { SteadyTime } from "../../platform/time/SteadyTime.ts"
@@ -59,9 +60,6 @@ const timeToEnd = "2 seconds"
 
 /** After this time without `ready`, the log says what the node waits for. */
 const slowStart = "20 seconds"
-
-/** A request's deadline is this part of its time limit, so that a command can fail one request before all are lost. */
-const deadlineShare = 0.9
 
 const shown = ({ progress, stage = "proving" }: Progress): Parameters<OnProgress>[0] => ({
   fraction: Math.min(Math.max(progress, 0), 1),

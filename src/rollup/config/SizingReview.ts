@@ -70,6 +70,7 @@ function* problemsOf(workload: Workload, sizes: Sizes, usual: Forecast, busy: Fo
       `\`timeouts.prove\` of ${spanText(timeLimit)}`
   }
   if (usual.wait === Infinity) yield `settlement falls behind for ever, however many provers join: ${explainPace(usual)}`
+  else if (usual.needsRivals) yield `settlement keeps up only while several provers lead runs: ${explainPace(usual)}`
   else if (busy.wait === Infinity) yield `settlement falls behind at twice the traffic: ${explainPace(busy)}`
   else if (usual.wait > wait) yield `settlement latency reaches ${spanText(usual.wait)}, which is longer than \`settleWithin\``
   if (usual.batch.time < sizes.blockTime / room) {

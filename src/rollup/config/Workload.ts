@@ -5,6 +5,7 @@ import { Duration, Effect, type FileSystem } from "effect"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
 import { statedOrExpectedGas } from "../../domain/fees/ReceiptGas.ts"
+import { witnessCapOf } from "../../domain/source/BatchCap.ts"
 import { assumedSpeed, type ProofSpeed, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { spanText } from "../../domain/SpanText.ts"
@@ -15,7 +16,8 @@ import type { SourceSection, StatedTraffic } from "../sources/SourceSection.ts"
 import type { Fact } from "./Fact.ts"
 import type { Wishes } from "./SizingReview.ts"
 
-const readStatedSpeed = (folder: string): Effect.Effect<Partial<ProofSpeed>> =>
+/** A time limit counts only if the folder tells something of the work, because the rest is assumed. */
+const readStatedSpeed = (folder: string, isMeasured: boolean): Effect.Effect<Partial<ProofSpeed>> =>
   Effect.match(readCommandManifest(folder), {
     onFailure: () => ({}),
     onSuccess: (manifest) => {
@@ -23,7 +25,8 @@ const readStatedSpeed = (folder: string): Effect.Effect<Partial<ProofSpeed>> =>
       const { block, merge, submission } = proofTimesOf(manifest)
       const timeLimit = Duration.toMillis(manifest.timeouts.prove)
       return {
-        ...gasPerSecond !== undefined ? { gasPerSecond, timeLimit } : block !== undefined && { fixedTime: block },
+        ...gasPerSecond !== undefined ? { gasPerSecond } : block !== undefined && { fixedTime: block },
+        ...(gasPerSecond !== undefined || isMeasured) && { timeLimit },
         ...merge !== undefined && { mergeTime: merge },
         ...submission !== undefined && { encodeTime: submission },
         ...maxBlockGas !== undefined && { maxBlockGas }
@@ -36,7 +39,8 @@ export const readSpeed = Effect.fnUntraced(function*(
   folder: string
 ): Effect.fn.Return<Partial<ProofSpeed>, never, FileSystem.FileSystem> {
   const file = yield* Effect.orElseSucceed(readScheduleFile(folder), () => undefined)
-  return { ...yield* readStatedSpeed(folder), ...file?.costliest && { costliest: file.costliest, measuredRates: file.surcharges } }
+  const measured = file?.costliest && { costliest: file.costliest, measuredRates: file.surcharges }
+  return { ...yield* readStatedSpeed(folder, measured !== undefined), ...measured }
 })
 
 /** Names what a manifest leaves open. Undefined if it states all. */
@@ -68,7 +72,7 @@ export const wishesOf = ({ parameters, settleWithin }: RollupTerms, mindsGas: bo
 }
 
 export const workloadOf = (
-  { market, parameters, price }: Pick<RollupTerms, "market" | "parameters" | "price">,
+  { market, parameters, price, source }: Pick<RollupTerms, "market" | "parameters" | "price"> & { readonly source?: SourceSection },
   traffic: Traffic,
   system: SystemLimits,
   speed: Partial<ProofSpeed>,
@@ -79,7 +83,8 @@ export const workloadOf = (
   speed: { ...assumedSpeed, ...speed },
   gas: statedOrExpectedGas(system, market, fork),
   longestLead: market?.ledRuns ? 1_000 * parameters.targetLag : undefined,
-  pricesDemand: price.demand
+  pricesDemand: price.demand,
+  witnessCap: witnessCapOf(source)
 })
 
 /** Undefined unless the traffic of a source is known. */

@@ -244,7 +244,7 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
     yield* checkValidatorsOfSource(rollup, deployment, addresses)
     if (!dryRun && deployment !== before) yield* writeDeployment(addresses, deployment)
     const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(files.join), deployment), () => [])
-    yield* showPreview(rollup, yield* reviewSource({ ...rollup.file, changes }, node, { isNew: false }), undefined, [], changes)
+    yield* showPreview(rollup, yield* reviewSource({ ...rollup.file, ...rollup.speed, changes }, node, { isNew: false }), undefined, [], changes)
     yield* Effect.logInfo(`the contracts in ${addresses} are deployed already`)
     return dryRun ? undefined : { deployment, rollup }
   }
@@ -255,7 +255,7 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
   const { options } = rollup
   const cost = yield* rehearse(options, plan.creations, reserveOf(rollup.file) + advanceOf(rollup.file))
   const { contracts, maxFeePerGas } = cost
-  yield* showPreview(rollup, yield* reviewSource(rollup.file, node, { isNew: true }), cost, refunds)
+  yield* showPreview(rollup, yield* reviewSource({ ...rollup.file, ...rollup.speed }, node, { isNew: true }), cost, refunds)
   const all = plan.creations.length
   if (contracts < all) yield* Effect.logInfo(`going on with the deployment that has begun: L1 has ${all - contracts} of ${all} contracts`)
   if (dryRun) return undefined

@@ -5,6 +5,7 @@ import { Effect, type FileSystem, type Scope } from "effect"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
 import type { Bytes32 } from "../../domain/Hash.ts"
+import { batchCapOf } from "../../domain/source/BatchCap.ts"
 import type { TermChanges } from "../../domain/source/Terms.ts"
 import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { openSource } from "../sources/openSource.ts"
@@ -14,6 +15,10 @@ import type { SourceSection } from "../sources/SourceSection.ts"
 export interface SourcedRollup {
   readonly source?: SourceSection | undefined
   readonly changes?: TermChanges
+  /** The key folder's cap on a batch's gas. */
+  readonly maxBlockGas?: number | undefined
+  /** The `blockGas` in force, for a command that prints no forecast. */
+  readonly batchGas?: number | undefined
   readonly l1?: { readonly chainId: number; readonly url?: ProviderUrls | undefined } | undefined
 }
 
@@ -31,7 +36,7 @@ export const concernsProofs = ({ subject }: SourceFinding): boolean => /^(client
 
 /** Finds nothing for a rollup without a source, or without a node to ask. */
 export const reviewSource = Effect.fnUntraced(function*(
-  { changes = [], l1, source }: SourcedRollup,
+  { batchGas, changes = [], l1, maxBlockGas, source }: SourcedRollup,
   node: string | undefined,
   { isNew }: { readonly isNew: boolean }
 ): Effect.fn.Return<ReadonlyArray<SourceFinding>, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
@@ -40,6 +45,8 @@ export const reviewSource = Effect.fnUntraced(function*(
     start: source.start,
     schedule: (changes.at(-1) ?? source).schedule,
     firstUnproven: isNew ? (source.start?.height ?? source.height ?? Infinity) + 1 : undefined,
+    cap: batchCapOf(source, maxBlockGas),
+    blockGas: batchGas,
     l1: l1 && { chainId: l1.chainId, hasBlock: hasBlock(l1.chainId, l1.url) }
   })
   return source.witnesses === false ? findings.filter((finding) => !concernsProofs(finding)) : findings

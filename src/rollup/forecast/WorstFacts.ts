@@ -1,10 +1,11 @@
 /**
- * What a team learns about the costliest blocks that its users can make.
+ * What a team learns about the costliest known blocks that its users can make.
  */
 import { gasText } from "../../domain/Gas.ts"
 import type { Workload } from "../../domain/source/Sizing.ts"
-import { assumedCostliestGas, worstCase, type WorstProof, type WorstTerms } from "../../domain/source/WorstCase.ts"
+import { assumedCostliestGas, type WorstCase, worstCase, type WorstProof, type WorstTerms } from "../../domain/source/WorstCase.ts"
 import { spanText } from "../../domain/SpanText.ts"
+import { batchAboveCap } from "../config/CapWords.ts"
 import type { Fact } from "../config/Fact.ts"
 
 export interface WorstReview {
@@ -18,27 +19,51 @@ const limitText = ({ attempt }: WorstProof): string => {
   return attempt === 1 ? "; within the time limit" : `; within the time limit only at attempt ${attempt}`
 }
 
-/** Says nothing if the L2's gas limit is unknown. */
-export const reviewWorstCase = ({ speed, traffic }: Workload, terms: Omit<WorstTerms, "gasLimit">): WorstReview => {
-  const { gasLimit } = traffic
+const hour = 3_600_000
+
+/** That of SP1's prover network and of its clusters. */
+const longestOrder = 4 * hour
+
+function* deadlineWarnings({ batch, block }: WorstCase, hasSchedule: boolean): Generator<string> {
+  const { attempt = 1, neededLimit, time } = batch
+  const lower = block.time < time ? "lower `blockGas`" : "lower the L2's gas limit"
+  const problem = `users can make a batch that takes one worker ${spanText(time)}`
+  const hours = Math.ceil(neededLimit / hour)
+  const cures = [
+    `Set \`timeouts.prove\` to "${hours} ${hours === 1 ? "hour" : "hours"}" in the key folder's manifest`,
+    block.attempt === 1 ? "lower `blockGas`" : "lower the L2's gas limit",
+    ...hasSchedule ? [] : ["adopt a schedule, as docs/rollup/costly-blocks.md describes"]
+  ].join(", or ")
+  if (attempt === Infinity) yield `${problem}. Nodes end every attempt sooner, so settlement could stop there. ${cures}`
+  else if (attempt > 1) yield `${problem}. Nodes end the first attempt sooner, and begin anew. ${cures}`
+  else if (batch.attempt !== undefined && time > longestOrder) {
+    yield `${problem}, and proving services may end an order after ${spanText(longestOrder)}. If provers buy their proofs, ${lower}`
+  }
+}
+
+function* witnessWarnings({ speed, witnessCap = Infinity }: Workload, blockGas: number): Generator<string> {
+  // Above the key folder's own cap, the review of the sizes has warned.
+  if (blockGas <= witnessCap || blockGas > speed.maxBlockGas) return
+  const { cure, text } = batchAboveCap(blockGas, witnessCap)
+  yield `${text}. ${cure}`
+}
+
+/** Has no facts if the L2's gas limit is unknown. */
+export const reviewWorstCase = (workload: Workload, terms: Omit<WorstTerms, "gasLimit">): WorstReview => {
+  const { speed, traffic: { gasLimit } } = workload
   const hasSchedule = terms.schedule !== undefined
-  if (gasLimit === undefined) return { facts: [], warnings: [] }
-  const { batch, block } = worstCase(speed, { ...terms, gasLimit })
+  const ofWitness = [...witnessWarnings(workload, terms.blockGas)]
+  if (gasLimit === undefined) return { facts: [], warnings: ofWitness }
+  const worst = worstCase(speed, { ...terms, gasLimit })
+  const { batch, block } = worst
   const multiple = speed.costliest === undefined ? `an assumed ${assumedCostliestGas}` : Math.round(speed.costliest.gas)
   const work = `${gasText(gasLimit)} at ${multiple} times the usual work`
-  const schedule = hasSchedule ? "with work that the schedule does not count" : "because no schedule counts costly work"
-  const cures = [
-    "Raise `timeouts.prove` in the key folder's manifest",
-    block.attempt === Infinity ? "lower the L2's gas limit" : "lower `blockGas`",
-    ...hasSchedule ? [] : ["adopt a schedule, as docs/rollup/costly-blocks.md describes"]
-  ]
-  const warning = `users can make a batch that takes one worker ${spanText(batch.time)}. Nodes end every attempt ` +
-    `sooner, so settlement could stop there. ${cures.join(", or ")}`
+  const schedule = hasSchedule ? "with known work that the schedule does not count" : "because no schedule counts costly work"
   return {
     facts: [
       ["costliest block", spanText(block.time), `for one worker: ${work}${limitText(block)}`],
       ["costliest batch", spanText(batch.time), `${schedule}${limitText(batch)}`]
     ],
-    warnings: batch.attempt === Infinity ? [warning] : []
+    warnings: [...ofWitness, ...deadlineWarnings(worst, hasSchedule)]
   }
 }

@@ -4,9 +4,11 @@
  */
 import { Effect, Option, Result, Schema, Stream } from "effect"
 import { toHex } from "viem/utils"
+import { gasText } from "../../domain/Gas.ts"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
+import { batchAboveCap, blockAboveCap } from "../config/CapWords.ts"
 import { finalBlock } from "./Finality.ts"
 import { clientOf, haltsOnWitness } from "./EvmClient.ts"
 import { evmPart } from "./EvmParts.ts"
@@ -21,6 +23,9 @@ export interface Expectation {
   readonly firstUnproven?: number | undefined
   /** That of the newest terms. */
   readonly schedule?: GasSchedule | undefined
+  /** The most gas that provers are known to bear in a batch, and what the newest terms allow. */
+  readonly cap?: number
+  readonly blockGas?: number | undefined
   readonly l1?: { readonly chainId: number; readonly hasBlock: (hash: Bytes32) => Effect.Effect<boolean> } | undefined
 }
 
@@ -142,6 +147,13 @@ const checkSurcharges = Effect.fnUntraced(function*(source: Source, schedule: Ga
   return ok(`block ${final.height} has a surcharge of ${(yield* block(final.height)).surcharge} gas`)
 })
 
+const checkGasLimit = Effect.fnUntraced(function*(source: Source, cap: number): Checking {
+  const gasLimit = yield* source.gasLimit ?? Effect.undefined
+  if (gasLimit === undefined) return unchecked("the source does not tell it")
+  if (gasLimit > cap) return { result: "limit", ...blockAboveCap(gasLimit, cap) }
+  return ok(`a block of ${gasText(gasLimit)} fits a batch`)
+})
+
 /** @param cure what to do if the node refuses a request */
 const examine = (subject: string, check: Effect.Effect<Verdict, SourceFault>, cure = otherNode): Effect.Effect<SourceFinding> =>
   Effect.match(check, {
@@ -195,6 +207,15 @@ const examineEvm = Effect.fnUntraced(function*(
   ]
 })
 
+const examineCap = Effect.fnUntraced(function*(
+  source: Source,
+  { blockGas = 0, cap = Infinity }: Expectation
+): Effect.fn.Return<ReadonlyArray<SourceFinding>> {
+  if (cap === Infinity) return []
+  const ofBlocks = yield* examine("gas limit", checkGasLimit(source, cap))
+  return blockGas > cap ? [ofBlocks, { subject: "batches", result: "risk", ...batchAboveCap(blockGas, cap) }] : [ofBlocks]
+})
+
 export const examineSource = Effect.fnUntraced(function*(
   source: Source,
   expected: Expectation
@@ -209,6 +230,7 @@ export const examineSource = Effect.fnUntraced(function*(
     yield* examine("pace", measurePace(source, final)),
     yield* examine("start", checkStart(source, final, expected.start)),
     ...source.evm === undefined ? [] : yield* examineEvm(source.evm, source, final, expected),
-    ...schedule === undefined ? [] : yield* examineCounting(source, schedule, final)
+    ...schedule === undefined ? [] : yield* examineCounting(source, schedule, final),
+    ...yield* examineCap(source, expected)
   ]
 })

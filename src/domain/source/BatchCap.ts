@@ -1,0 +1,26 @@
+/**
+ * The most gas that a batch may have if no known transaction is to stop settlement.
+ *
+ * Batches are cut by gas, and nothing else bounds their witness. So the cap must hold for the gas that makes the
+ * largest witness. A batch has at least one block, so the cap helps only a chain whose gas limit is no higher.
+ *
+ * Example: under Amsterdam, a call of a 64 KiB contract takes about 3,000 gas, and adds 128 KiB of hexadecimal to the
+ * witness file. 95 million gas of such calls nearly fill the 4 GiB that nodes accept by default.
+ */
+
+interface CappedSource {
+  readonly kind: string
+  readonly witnesses?: boolean | undefined
+}
+
+/** It also counts before Amsterdam, because a rollup's sizes outlive the fork. */
+export const evmWitnessCap = 95_000_000
+
+/** The cap that follows from the witness files alone, whatever the proof system states. Infinite if none is known. */
+export const witnessCapOf = (source: CappedSource | undefined): number => {
+  return source?.kind === "evm" && source.witnesses !== false ? evmWitnessCap : Infinity
+}
+
+export const batchCapOf = (source: CappedSource | undefined, maxBlockGas: number = Infinity): number => {
+  return Math.min(witnessCapOf(source), maxBlockGas)
+}

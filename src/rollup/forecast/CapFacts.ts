@@ -1,0 +1,36 @@
+/**
+ * What a key folder's cap on a batch's gas costs a rollup, and what it prevents.
+ */
+import { Duration } from "effect"
+import { roughEther } from "../../domain/Ether.ts"
+import { gasText } from "../../domain/Gas.ts"
+import { assumedSpeed, deriveSizes, forecast, type Sizes } from "../../domain/source/Sizing.ts"
+import { worstCase } from "../../domain/source/WorstCase.ts"
+import { spanText } from "../../domain/SpanText.ts"
+import type { Fact } from "../config/Fact.ts"
+import { sizesOf } from "../config/Workload.ts"
+import type { Plan } from "./Forecast.ts"
+
+/** Says nothing if the rollup's batches would be no larger without the cap. */
+export function* capFacts({ gasPrice, schedule, terms, workload }: Plan): Generator<Fact> {
+  if (workload === undefined || terms.settleWithin === undefined) return
+  const { speed, traffic } = workload
+  const uncapped = { ...workload, speed: { ...speed, maxBlockGas: assumedSpeed.maxBlockGas } }
+  const larger = deriveSizes(uncapped, Duration.toMillis(terms.settleWithin))
+  if (larger === undefined || larger.blockGas <= Math.max(speed.maxBlockGas, terms.blockGas)) return
+
+  const sizes = sizesOf(terms)
+  const gas = Math.max(forecast(workload, sizes).gasADay - forecast(uncapped, larger).gasADay, 0)
+  const cost = roughEther(BigInt(Math.round(gas)) * gasPrice.baseFee)
+  const worstOf = ({ blockGas }: Sizes): string => {
+    const gasLimit = traffic.gasLimit ?? Math.max(...traffic.gas)
+    return spanText(worstCase(speed, { blockGas, firstBlockGas: blockGas, gasLimit, schedule }).batch.time)
+  }
+  yield ["batch cap", gasText(speed.maxBlockGas), "is the key folder's `maxBlockGas`. To overrule it, add `blockGas` to rollup.json"]
+  yield ["  costs a day", cost, `for ${gasText(gas)} more on L1 than batches of ${gasText(larger.blockGas)}`]
+  yield [
+    "  prevents",
+    worstOf(larger),
+    `of proving one costly batch, instead of ${worstOf(sizes)}, and witnesses that provers cannot take`
+  ]
+}
