@@ -5,13 +5,14 @@ import { Duration, Effect, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { existsSync } from "node:fs"
 import { dirname, relative, resolve } from "node:path"
+import { presentFork } from "../chains/l1/PresentFork.ts"
 import { urlsOf } from "../chains/l1/Providers.ts"
 import { httpProvider } from "../chains/l1/providers/HttpProvider.ts"
 import { Upstream } from "../chains/l1/providers/Upstream.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
 import { usualReserveDays } from "../domain/fees/CostRise.ts"
-import { AmountWithUnit, exactAmount } from "../domain/Ether.ts"
+import { AmountWithUnit, exactAmount, exactEther } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { decodeConfiguration, documentOf } from "../platform/config/ConfigurationFile.ts"
 import { readCommandManifest } from "../proofs/command/CommandManifest.ts"
@@ -32,6 +33,7 @@ import { reportSource } from "./check/source.ts"
 import { keyWarnings } from "./configure/keyWarnings.ts"
 import { previewDraft, withWorkerPrice } from "./configure/preview.ts"
 import { type Answers, askTeam, isYes, type Probes, questionFlags } from "./configure/questions.ts"
+import { decideFork } from "./configure/recommended.ts"
 import { decideSchedule } from "./configure/schedule.ts"
 import { confirm } from "./goOn.ts"
 import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
@@ -55,6 +57,10 @@ const flags = {
   ...questionFlags,
   developmentKeys: developmentKeysFlag,
   finality: text(Shared.finality, "For an L2 without the tag \"finalized\": safe, latest or a depth in blocks", undefined),
+  recommended: Flag.Boolean("recommended").pipe(
+    Flag.withDescription("Take a terminal's suggested answers: led runs, a governor, Amsterdam's refund"),
+    Flag.withDefault(false)
+  ),
   reserveDays: typedFlag("reserve-days", Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 365 }))).pipe(
     Flag.withDescription(`Days of prover fees to reserve for bounties and age bonuses (default ${usualReserveDays})`),
     Flag.withDefault(usualReserveDays)
@@ -158,9 +164,9 @@ const priced = Effect.fnUntraced(function*(draft: RollupFile, answers: Answers):
   return yield* withWorkerPrice(draft, answers.keys, hourlyCost)
 })
 
-const nextSteps = (config: string, { address, isEncrypted, keyFile }: PreparedKey): ReadonlyArray<string> => [
+const nextSteps = (config: string, { address, isEncrypted, keyFile }: PreparedKey, wei?: bigint): ReadonlyArray<string> => [
   `${config} is ready. The rollup's account is ${address}.`,
-  `1. Back up ${keyFile}${isEncrypted ? " and its password" : ""}, and send ether to that account.`,
+  `1. Back up ${keyFile}${isEncrypted ? " and its password" : ""}, and send ${wei === undefined ? "ether" : exactEther(wei)} to that account.`,
   `2. Run ${shellCommand("lignum", "deploy", "--config", config, "--source", "URL", "--dry-run")}.`,
   "   It measures the gas on L1, and prints what the deployment costs."
 ]
@@ -178,7 +184,7 @@ export const configure = Command.make(
       l1: findChainId,
       keys: (folder) => isNewMock(folder) ? Effect.void : expectKeys(folder)
     }
-    const answers = yield* askTeam({ ...given, ...urls }, probes)
+    const answers = yield* askTeam({ ...given, ...urls }, probes, findChainId)
     yield* provideMock([answers.keys])
     yield* expectKeys(answers.keys)
     const chainId = yield* findChainId(answers.l1)
@@ -192,14 +198,16 @@ export const configure = Command.make(
     const isWrongChain = findings.some(({ result, subject }) => result === "fault" && /^(final block|chain id)$/.test(subject))
     if (isWrongChain) yield* reportSource(findings, false)
     const schedule = decideSchedule(wanted.source, findings)
-    const json = { ...wanted, source: schedule.source }
+    const fork = decideFork(chainId, yield* presentFork({ chainId, url: answers.l1 }), answers.isRecommended)
+    const json = { ...wanted, source: schedule.source, market: { ...wanted.market, ...fork.market } }
     const folder = dirname(resolve(config))
     const draft = yield* priced(yield* decodeDraft({ ...documentOf("these answers", json), folder }, answers.source), answers)
-    const preview = yield* previewDraft(draft, answers.keys, given.reserveDays)
+    const preview = yield* previewDraft(draft, answers.keys, given.reserveDays, answers.isRecommended)
     const mistakes = yield* likelyMistakes(draft, (name) => resolve(folder, name))
     const warnings = [...sourceWarnings(findings), ...schedule.warnings, ...mistakes, ...preview.warnings]
+    const notes = [...yield* keyWarnings(answers.keys, chainId, developmentKeys), ...fork.notes]
     for (const line of [...table([...preview.facts, ...schedule.facts]), ""]) toStderr(line)
-    for (const warning of [...yield* keyWarnings(answers.keys, chainId, developmentKeys), ...warnings]) toStderr(`WARN ${warning}`)
+    for (const warning of [...notes, ...warnings]) toStderr(`WARN ${warning}`)
     if (warnings.length > 0 && !(yield* confirm(`Write ${config} in spite of the warnings?`))) {
       return yield* new InitStopped({ reason: "you declined" })
     }
@@ -219,7 +227,7 @@ export const configure = Command.make(
       }
     }
     yield* writeFiles(config, "rollup", { ...json, ...derived }, key)
-    yield* printLines(nextSteps(config, key))
+    yield* printLines(nextSteps(config, key, preview.firstDay?.rollup))
   }, Effect.scoped)
 ).pipe(
   Command.withExamples([

@@ -4,7 +4,7 @@
 import { Console, Effect, Option, Schema, Stream } from "effect"
 import { join } from "node:path"
 import { rulesForRun } from "../devnet/rehearsal/ChainRules.ts"
-import { readChoices, type RehearsalConfig, urlOf } from "../devnet/rehearsal/Files.ts"
+import { governorKey, readChoices, type RehearsalConfig, urlOf } from "../devnet/rehearsal/Files.ts"
 import { type Rehearsal, startRehearsal } from "../devnet/rehearsal/Rehearsal.ts"
 import { waitOf, waitText } from "../devnet/rehearsal/Waiting.ts"
 import { withDevnetNames } from "../domain/DevnetNames.ts"
@@ -37,13 +37,14 @@ const finalityText = ({ finality = "finalized", kind }: SourceRules): string => 
 }
 
 const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): ReadonlyArray<string> => {
-  const { l1, post, provers, source, validators, watch } = rehearsal
+  const { governor, l1, post, provers, source, validators, watch } = rehearsal
   return [
     "",
     ...table([
       ["proofs", keys ?? "MOCKS, which execute nothing. Name your key folder with --keys"],
       ["chain", `from block ${source.start.height + 1} on, ${finalityText(source)}`],
       ["L1", l1],
+      ...governor === undefined ? [] : [["governor", `${governor}, whose key is ${join(folder, governorKey)}`]],
       ...[watch, post, ...validators, ...provers].map((server) => [server.name, urlOf(server)]),
       ["to read", `${rehearsal.folder}, which has each program's files and log`],
       ["to edit", `${join(folder, "rollup.json")} and prover.json, for the next run`],

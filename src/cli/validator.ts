@@ -91,7 +91,7 @@ const run = Command.make(
   Command.withDescription("Follow an existing chain, serve its ledger, and sign its checkpoints"),
   Command.withExamples([{
     command: "lignum validator run --join join.json --key-file validator.key --source http://127.0.0.1:26657 --l1 http://127.0.0.1:8545",
-    description: "Run beside your L2 node; see docs/rollup/validators.md"
+    description: "Run beside your L2 node; see docs/rollup/deployment.md"
   }])
 )
 

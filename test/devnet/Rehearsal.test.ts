@@ -3,11 +3,17 @@ import { NodeServices } from "@effect/platform-node"
 import { expect, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { privateKeyToAddress } from "viem/accounts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { rulesForRun } from "../../src/devnet/rehearsal/ChainRules.ts"
-import { readChoices } from "../../src/devnet/rehearsal/Files.ts"
+import { readChoices, writeRun } from "../../src/devnet/rehearsal/Files.ts"
 import { programsIn } from "../../src/devnet/rehearsal/Programs.ts"
 import { waitOf, waitText } from "../../src/devnet/rehearsal/Waiting.ts"
+import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
+import { draftOf } from "../../src/laboratory/market/Draft.ts"
+import { documentOf } from "../../src/platform/config/ConfigurationFile.ts"
+import { withMarketRules } from "../../src/rollup/config/MarketTerms.ts"
+import { sharingWarnings } from "../../src/rollup/deploy/MarketSummary.ts"
 import { temporaryFolder } from "../e2e/examples/guideShell.ts"
 import { until } from "../support/until.ts"
 
@@ -53,6 +59,32 @@ it.live("real files lose their accounts, servers and ports", () =>
       prover: { ...prover, quotePort: 7_000, "rpc.port": 7_001, telemetry: { otlp: "https://traces.example" } }
     }
     expect(yield* choicesOf(real)).toEqual({ prover, rollup })
+  }))
+
+const nextRun = Effect.fnUntraced(function*(folder) {
+  const config = { folder, source: "command:true", validators: 1, provers: 1 }
+  const run = yield* writeRun(config, yield* readChoices(config), {}, "http://127.0.0.1:8545")
+  return JSON.parse(readFileSync(`${run.folder}/rollup.json`, "utf8"))
+}, Effect.provide(NodeServices.layer))
+
+it.live("a new folder has the recommended configuration, with one governor for all runs", () =>
+  Effect.gen(function*() {
+    const folder = yield* temporaryFolder
+    const [first, second] = [yield* nextRun(folder), yield* nextRun(folder)]
+    const governor = privateKeyToAddress(readFileSync(`${folder}/governor.key`, "utf8").trim())
+    for (const json of [first, second]) expect(json).toMatchObject({ governor, market: { fork: "Amsterdam", ledRuns: true } })
+    const { terms } = yield* draftOf(documentOf("rollup.json", first), 2)
+    expect(sharingWarnings(withMarketRules(terms, builtInSystems.ultrahonk))).toEqual([])
+  }))
+
+it.live("an existing folder keeps its rules, and gets no governor", () =>
+  Effect.gen(function*() {
+    const folder = yield* temporaryFolder
+    const stored = JSON.parse(readFileSync(`${import.meta.dirname}/../e2e/promises/formats/3/rehearsal/rollup.json`, "utf8"))
+    writeFileSync(`${folder}/rollup.json`, JSON.stringify({ ...stored, governor: `0x${"5a".repeat(20)}` }))
+    const json = yield* nextRun(folder)
+    expect([json.governor, json.market, json.blockTime]).toEqual([undefined, stored.market, "12 seconds"])
+    expect(existsSync(`${folder}/governor.key`)).toBe(false)
   }))
 
 it.live("a command that is killed has not succeeded", () =>

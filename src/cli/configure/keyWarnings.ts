@@ -1,13 +1,18 @@
 /**
  * What `configure` says of a key folder that is for development only.
  */
-import { Effect } from "effect"
+import { Effect, type FileSystem } from "effect"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { mockCure, mockDanger } from "../../domain/MockProofs.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import { readVerifierCode } from "../../rollup/creation/VerifierCode.ts"
 import type { Step } from "../init/questions.ts"
+
+/** The verifier's code may come later. */
+export const hasMock = (keys: string): Effect.Effect<boolean, never, FileSystem.FileSystem> => {
+  return Effect.match(readVerifierCode(keys), { onSuccess: (code) => code.isMock === true, onFailure: () => false })
+}
 
 /** These do not stop `configure`, because a team may take a mock only to see a forecast. */
 export const keyWarnings = Effect.fnUntraced(function*(
@@ -17,8 +22,7 @@ export const keyWarnings = Effect.fnUntraced(function*(
 ): Step<ReadonlyArray<string>> {
   const keys = yield* readKeyFolder(folder)
   if (isDevelopmentChain(chainId) || !keys.developmentOnly) return []
-  // The verifier's code may come later.
-  const isMock = yield* Effect.match(readVerifierCode(folder), { onSuccess: (code) => code.isMock, onFailure: () => false })
+  const isMock = yield* hasMock(folder)
   const option = "set `developmentKeys` in this file, as --development-keys does,"
   const unfit = yield* unfitKeys({ ...keys, isMock }, { chainId, allowed, option })
   if (unfit !== undefined) return [`\`deploy\` will refuse the keys in ${folder}, because ${unfit}`]

@@ -2,9 +2,10 @@
  * What follows from the answers to `lignum configure`, before it writes them.
  */
 import { Duration, Effect, type FileSystem, Schema } from "effect"
-import { ProverPrice } from "../../domain/Amount.ts"
+import { ProverPrice, Wei } from "../../domain/Amount.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { isDevelopmentChain, isPublicTestnet } from "../../domain/DevelopmentChain.ts"
 import type { RiseTerms } from "../../domain/fees/CostRise.ts"
 import { assumedSpeed } from "../../domain/source/Sizing.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
@@ -16,6 +17,7 @@ import { withExpectedRules } from "../../rollup/config/MarketTerms.ts"
 import type { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { assumedFacts, readSpeed, sourceWorkload } from "../../rollup/config/Workload.ts"
 import { capFacts } from "../../rollup/forecast/CapFacts.ts"
+import { type FirstDay, firstDayFacts, firstDayOf } from "../../rollup/forecast/FirstDay.ts"
 import { forecastRollup, type Plan } from "../../rollup/forecast/Forecast.ts"
 import { presentGas } from "../../rollup/forecast/GasPrice.ts"
 import { proposeRise, reserveFact, withRise } from "../../rollup/forecast/Reserve.ts"
@@ -24,11 +26,15 @@ import { stallWarnings } from "../../rollup/forecast/Stall.ts"
 import { idleWarnings, proposeIdle, voteFacts, withIdle } from "../../rollup/forecast/VoteTime.ts"
 import { priceForWorkers } from "../../rollup/forecast/WorkerPrice.ts"
 import { worstDayFacts } from "../../rollup/forecast/WorstDay.ts"
+import { hasMock } from "./keyWarnings.ts"
+import { testnetBond } from "./recommended.ts"
 
 interface DraftPreview {
   readonly rise: RiseTerms
   readonly bond: bigint
   readonly signalIdle: Duration.Duration | undefined
+  /** Only on a testnet, where ether is hard to get. */
+  readonly firstDay: FirstDay | undefined
   readonly facts: ReadonlyArray<Fact>
   readonly warnings: ReadonlyArray<string>
 }
@@ -46,11 +52,17 @@ export const withWorkerPrice = Effect.fnUntraced(function*(
   return yield* new ConfigurationUnusable({ path: "--worker-cost", reason })
 })
 
+const withBond = (plan: Plan, bond: bigint): Plan => {
+  const parameters = new ProtocolParameters({ ...plan.terms.parameters, bond: Wei.make(bond) })
+  return { ...plan, terms: { ...plan.terms, parameters } }
+}
+
 /** Fails if the contracts would refuse the values. */
 export const previewDraft = Effect.fnUntraced(function*(
   draft: RollupFile,
   keys: string,
-  reserveDays: number
+  reserveDays: number,
+  isRecommended: boolean
 ): Effect.fn.Return<DraftPreview, Error, FileSystem.FileSystem> {
   const system = yield* readSystem(keys)
   const speed = yield* readSpeed(keys)
@@ -71,7 +83,9 @@ export const previewDraft = Effect.fnUntraced(function*(
   const rise = proposeRise(drafted, reserveDays)
   const plan = { ...drafted, terms: withRise(terms, rise) }
   const { cost, facts, sizing, warnings } = forecastRollup(plan)
-  const bond = proposeBond(terms.parameters, cost.proverFees)
+  const isTestnet = isPublicTestnet(draft.l1.chainId)
+  const bond = isTestnet && isRecommended ? testnetBond : proposeBond(terms.parameters, cost.proverFees)
+  const firstDay = isTestnet ? firstDayOf(withBond(plan, bond), yield* hasMock(keys)) : undefined
   const ruleGas = ruleGasFacts(terms, l1.fork, (ledRuns, fork) => {
     return sourceWorkload({ ...draft, market: { ...draft.market!, ledRuns } }, system, speed, fork)!
   })
@@ -79,6 +93,7 @@ export const previewDraft = Effect.fnUntraced(function*(
     rise,
     bond,
     signalIdle,
+    firstDay,
     facts: [
       ...facts,
       ...capFacts(plan),
@@ -88,7 +103,8 @@ export const previewDraft = Effect.fnUntraced(function*(
       ...assumedFacts(speed),
       ...sharingFacts(rulesOf(terms.parameters)),
       ...ruleGas,
-      bondFact(terms.parameters, bond)
+      bondFact(terms.parameters, bond),
+      ...firstDay === undefined ? [] : firstDayFacts(firstDay, plan)
     ],
     warnings: [...sizing?.warnings ?? [], ...warnings, ...stallWarnings(plan), ...idleWarnings(terms.parameters, speed.encodeTime)]
   }

@@ -1,5 +1,6 @@
 /**
  * What only a rollup's team knows. Each answer comes from a flag, else from the terminal, else from a default.
+ * In a terminal, and with `--recommended`, the defaults are those of `recommended.ts`.
  */
 import { Effect, Record, Schema, Struct } from "effect"
 import { Flag, Prompt } from "effect/cli"
@@ -11,16 +12,18 @@ import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/
 import { MarketSection } from "../../rollup/config/MarketTerms.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { ledRunsExplained } from "../../rollup/forecast/Sharing.ts"
+import { canAsk } from "../goOn.ts"
 import { ask, InitStopped, type Step, unquoted } from "../init/questions.ts"
 import * as Shared from "../sharedFlags.ts"
 import { urlList } from "../urlFlags.ts"
+import { type Suggestions, suggestionsOn } from "./recommended.ts"
 import { asMultiaddress, peerCause, withScheme } from "../../domain/HostAndPort.ts"
 
 interface Question {
   readonly text: string
   readonly schema: Schema.Codec<unknown, unknown>
   /** Without one, the team must answer. An empty one leaves the field out. */
-  readonly usual?: string
+  readonly usual?: string | undefined
   /** Is printed before the question. */
   readonly explanation?: string
   /** Turns a short form into the one that rollup.json gets. */
@@ -39,6 +42,9 @@ const WorkerCost = AmountWithUnit.check(Schema.makeFilter((wei: bigint) => wei >
 const YesOrNo = Schema.String.check(Schema.isPattern(/^(y(es)?|no?|true|false)$/i, { expected: "yes or no" }))
 
 export const isYes = (answer: string): boolean => /^[yt]/i.test(answer)
+
+const governorExplained = "A governor replaces validators and upgrades the contracts. You cannot add one later.\n" +
+  `On a testnet, your wallet will do. With "none", the validators have that power, and their keys are online.`
 
 const questions = {
   "source": { text: "RPC URL of your L2 node, or command:PROGRAM", schema: Schema.NonEmptyString, complete: withScheme },
@@ -59,7 +65,7 @@ const questions = {
     usual: "100 gwei"
   },
   "first-peer": { text: "Your own prover, like prover.example:9000", schema: FirstPeer, usual: "", complete: asMultiaddress },
-  "governor": { text: "Address of the Safe or other multisig that governs", schema: Address, usual: "" },
+  "governor": { text: "Address of the Safe or other multisig that governs", schema: Address, usual: "", explanation: governorExplained },
   "daily-payments": { text: `The most that you pay in a day, like "2 ETH"`, schema: AmountWithUnit, usual: "" },
   "strangers": {
     text: "Do you expect permissionless provers? yes chooses led runs",
@@ -70,7 +76,7 @@ const questions = {
 } as const satisfies Record<string, Question>
 
 type Name = keyof typeof questions
-export type Answers = Readonly<Record<Name, string>>
+export type Answers = Readonly<Record<Name, string>> & { readonly isRecommended: boolean }
 
 /** Tries an answer while its question is open, so that a typing mistake does not cost all later answers. */
 type Probe = (text: string) => Effect.Effect<unknown, Error, Prompt.Environment>
@@ -85,21 +91,30 @@ export const questionFlags = Record.map(questions, (question, name) => {
   return question.schema === UrlsText ? urlList(flag) : Flag.withDefault(flag, undefined)
 })
 
-const answer = Effect.fnUntraced(function*(name: Name, given: string | undefined, probe?: Probe): Step<string | undefined> {
-  const question: Question = questions[name]
+/** @param question has the default that applies, which may be a suggestion */
+const answer = Effect.fnUntraced(function*(
+  name: Name,
+  question: Question,
+  given: string | undefined,
+  probe?: Probe
+): Step<string | undefined> {
+  const isOptional = (questions[name] as Question).usual === ""
   const check = (typed: string): Effect.Effect<string, ConfigurationUnusable> => {
     const text = question.complete?.(typed) ?? typed
-    if (question.usual === "" && /^(none)?$/i.test(text)) return Effect.succeed("")
+    if (isOptional && /^(none)?$/i.test(text)) return Effect.succeed("")
     return Effect.as(decodeConfiguration(question.schema, `--${name}`)(text), text)
   }
   if (given !== undefined) return yield* check(given)
   const context = yield* Effect.context<Prompt.Environment>()
-  const validate = (typed: string): Effect.Effect<string, string> =>
-    check(unquoted(typed) || (question.usual ?? "")).pipe(
+  const validate = (typed: string): Effect.Effect<string, string> => {
+    const text = unquoted(typed) || question.usual
+    if (text === undefined && isOptional) return Effect.fail(`this has no default: answer it, or type "none"`)
+    return check(text ?? "").pipe(
       Effect.tap((text) => probe?.(text) ?? Effect.void),
       Effect.mapError((error) => "reason" in error ? String(error.reason) : error.message),
       Effect.provideContext(context)
     )
+  }
   return (yield* ask(Prompt.String({ message: withDefault(question), validate }), question.explanation)) ?? question.usual
 })
 
@@ -109,15 +124,26 @@ type Given = Readonly<Record<Name, string | undefined>>
 const isComplete = (given: Given): boolean => Record.keys(questions).every((name) => ["strangers", "worker-cost"].includes(name) || given[name] !== undefined)
 
 /** The answers have either a price or a worker's cost. The other one is empty. */
-export const askTeam = Effect.fnUntraced(function*(flags: Given, probes: Probes): Step<Answers> {
+export const askTeam = Effect.fnUntraced(function*(
+  flags: Given & { readonly recommended: boolean },
+  probes: Probes,
+  chainIdAt: (l1: string) => Effect.Effect<number, Error, Prompt.Environment>
+): Step<Answers> {
   if (flags.price && flags["worker-cost"] !== undefined) {
     return yield* new InitStopped({ reason: "--worker-cost derives the price, and --price states it. Leave one out" })
   }
   const given = { ...flags, price: flags["worker-cost"] === undefined ? flags.price : "" }
-  const answers = { ...given, strangers: given.strangers ?? (isComplete(given) ? "no" : undefined) }
+  const isRecommended = flags.recommended || (!isComplete(given) && (yield* canAsk))
+  const answers = { ...given, isRecommended }
+  let suggestions: Suggestions = {}
   for (const name of Record.keys(questions)) {
+    const question: Question = { ...questions[name], ...name in suggestions && { usual: suggestions[name as keyof Suggestions] } }
+    // An empty price is no suggestion: it leads to the question about workers.
+    const isTaken = isRecommended ? flags.recommended && name !== "price" : name === "strangers"
+    const stated = answers[name] ?? (isTaken ? question.usual : undefined)
     const isNeedless = name === "worker-cost" && answers.price !== ""
-    answers[name] = isNeedless ? "" : yield* answer(name, answers[name], probes[name])
+    answers[name] = isNeedless ? "" : yield* answer(name, question, stated, probes[name])
+    if (name === "l1" && isRecommended) suggestions = suggestionsOn(answers.l1 === undefined ? undefined : yield* chainIdAt(answers.l1))
   }
   const missing = Record.keys(questions).filter((name) => answers[name] === undefined)
   if (missing.length === 0) return answers as Answers

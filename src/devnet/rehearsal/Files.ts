@@ -5,9 +5,12 @@
  * deployed, so each run has a new L1, and a new folder `run-N` with complete copies. No run changes or deletes a file
  * of the team, and the copies always name the local L1, so the team can also rehearse its real `rollup.json`.
  */
-import { Effect, FileSystem, Result, Schema, Struct } from "effect"
+import { Effect, FileSystem, Redacted, Result, Schema, Struct } from "effect"
 import { existsSync, statSync } from "node:fs"
 import { dirname, join, resolve } from "node:path"
+import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
+import { readAccountKey } from "../../chains/l1/account/AccountKey.ts"
+import { type Address, toAddress } from "../../domain/Hash.ts"
 import { provePossession } from "../../domain/QuorumCertificate.ts"
 import type { SourceRules } from "../../domain/source/SourceChain.ts"
 import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
@@ -49,12 +52,15 @@ export interface Choices {
   readonly prover: Json
 }
 
-/** Each batch is a full update, so that even a single transaction settles within a minute or two. */
+/**
+ * The recommended configuration, with the shortest runs that can be led. Each batch is a full run, so that even a
+ * single transaction settles within three minutes.
+ */
 const quickRollup: Json = {
-  market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 } },
+  market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ledRuns: true, fork: "Amsterdam" },
   price: { floor: "0.001 gwei" },
   blockGas: 1_000_000_000,
-  blockTime: "12 seconds",
+  blockTime: "2 minutes",
   checkpointInterval: 1,
   settling: { blocksPerUpdate: 1, maxBlocks: 16 }
 }
@@ -118,6 +124,7 @@ export interface Server {
 
 export interface Run {
   readonly folder: string
+  readonly governor: Address | undefined
   readonly validators: ReadonlyArray<Server>
   readonly provers: ReadonlyArray<Server>
   readonly post: Server
@@ -126,9 +133,20 @@ export interface Run {
 
 export const urlOf = ({ port }: Server): string => `http://127.0.0.1:${port}`
 
+/** Only a folder with this file has a governor. Those of earlier versions have none, and stay so. */
+export const governorKey: string = "governor.key"
+
+const readGovernor = Effect.fnUntraced(function*(top: string): WithFiles<Address | undefined> {
+  const keyFile = join(top, governorKey)
+  if (!existsSync(keyFile)) return undefined
+  return toAddress(privateKeyToAddress(Redacted.value(yield* readAccountKey({ keyFile }))))
+})
+
 const makeRunFolder = Effect.fnUntraced(function*(top: string, choices: Choices): WithFiles<string> {
   const fs = yield* FileSystem.FileSystem
   yield* fs.makeDirectory(top, { recursive: true })
+  const isNew = !existsSync(join(top, "rollup.json")) && !existsSync(join(top, governorKey))
+  if (isNew) yield* writePrivateFile(join(top, governorKey), Redacted.make(generatePrivateKey()))
   for (const [name, json] of Object.entries(choices)) {
     if (!existsSync(join(top, `${name}.json`))) yield* writeJson(join(top, `${name}.json`), json)
   }
@@ -150,6 +168,7 @@ export const writeRun = Effect.fnUntraced(function*(
   const folder = yield* makeRunFolder(config.folder, choices)
   const at = (name: string): string => join(folder, name)
   const keys = resolve(config.keys ?? (yield* provideStandIn(join(config.folder, "stand-in"))))
+  const governor = yield* readGovernor(config.folder)
   const ports = yield* freePorts(config.validators + 2 * config.provers + 2)
   const server = (name: string): Server => ({ name, port: ports.pop()! })
   const validators = Array.from({ length: config.validators }, (_, i) => server(`validator-${i + 1}`))
@@ -167,6 +186,7 @@ export const writeRun = Effect.fnUntraced(function*(
     source: complete(rules, choices.rollup["source"]),
     l1: { url: l1, chainId: l1ChainId, keyFile: "l1.key" },
     validators: validators.map(({ name }) => `${name}.json`),
+    ...governor && { governor },
     proofSystems: [{ keys }],
     bootstrap
   })
@@ -182,5 +202,5 @@ export const writeRun = Effect.fnUntraced(function*(
     yield* writePrivateFile(at(`${name}.key`), operatorAccount(i).privateKey)
     yield* writeJson(at(`${name}.json`), complete(own, choices.prover))
   }
-  return { folder, provers, validators, post: server("post"), watch: server("watch") }
+  return { folder, governor, provers, validators, post: server("post"), watch: server("watch") }
 })

@@ -3,7 +3,9 @@
  */
 import { Effect, type FileSystem, Option, Scope, Stream } from "effect"
 import { join } from "node:path"
+import { createTestClient, http, parseEther } from "viem"
 import { readJoinFile } from "../../chains/JoinFile.ts"
+import type { Address } from "../../domain/Hash.ts"
 import type { DeployedSource } from "../../domain/source/SourceChain.ts"
 import { fetchNearby } from "../../platform/net/OwnMachine.ts"
 import { parseStatus, type Status } from "../../rollup/watch/Status.ts"
@@ -24,11 +26,18 @@ export interface Rehearsal extends Run {
   readonly statusOf: (server: Server) => Effect.Effect<Option.Option<Status>>
 }
 
+const fund = (l1: string, address: Address): Promise<void> => {
+  return createTestClient({ mode: "anvil", transport: http(l1) }).setBalance({ address, value: parseEther("100") })
+}
+
 const statusOf: Rehearsal["statusOf"] = (server) =>
   Effect.tryPromise(async (signal) => {
     const answer = await fetchNearby(new URL("/status", urlOf(server)), { signal })
     return answer.ok ? Option.some(parseStatus(await answer.text())) : Option.none()
   }).pipe(Effect.timeout("5 seconds"), Effect.orElseSucceed(Option.none))
+
+/** A run chooses these fields itself, so the team cannot follow a warning about them. */
+const aboutLocalAccounts = /`(governor|l1\.dailyPayments)`/
 
 export const startRehearsal = Effect.fnUntraced(function*(
   config: RehearsalConfig,
@@ -38,13 +47,16 @@ export const startRehearsal = Effect.fnUntraced(function*(
   const { url: l1 } = yield* Anvil.start({ port: config.l1Port, chainId: l1ChainId })
   yield* Effect.forkScoped(mineEvery(l1, "2 seconds"))
   const run = yield* writeRun(config, choices, rules, l1)
-  const { post, provers, validators, watch } = run
+  const { governor, post, provers, validators, watch } = run
+  if (governor !== undefined) yield* Effect.tryPromise(() => fund(l1, governor))
   const at = (name: string): string => join(run.folder, name)
   const programs = programsIn(run.folder, config.source)
 
   yield* Effect.logInfo("deploying the contracts on a local L1")
   const preview = yield* programs.run("deploy", ["deploy", "--config", at("rollup.json")])
-  for (const [, warning] of preview.matchAll(/^WARN (.*)/gm)) yield* Effect.logWarning(warning)
+  for (const [, warning] of preview.matchAll(/^WARN (.*)/gm)) {
+    if (!aboutLocalAccounts.test(warning!)) yield* Effect.logWarning(warning)
+  }
 
   yield* Effect.logInfo("registering the provers")
   const register = ({ name }: Server) => {

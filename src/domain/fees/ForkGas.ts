@@ -11,6 +11,16 @@ export type L1Fork = typeof L1Fork.Type
 /** The fork that counts where no L1 can be asked. */
 export const newestFork: L1Fork = "Amsterdam"
 
+/** Mainnet, Sepolia and Hoodi. */
+const amsterdamDays: Readonly<Record<number, string>> = {
+  1: "26 January 2027",
+  11_155_111: "6 October 2026",
+  560_048: "15 December 2026"
+}
+
+/** The day on which a chain activates Amsterdam, if that is known. */
+export const amsterdamDayOn = (chainId: number): string | undefined => amsterdamDays[chainId]
+
 /** Amsterdam adds this field to the header (EIP-7928). Earlier forks count as Osaka. */
 export const forkOfBlock = (block: object): L1Fork => {
   return "blockAccessListHash" in block && typeof block.blockAccessListHash === "string" ? "Amsterdam" : "Osaka"
@@ -50,6 +60,8 @@ interface ForkGas {
   readonly booking: bigint
   /** The transactions of a rollup's poster, with three signatures of four. */
   readonly posting: { readonly checkpoint: bigint; readonly payment: bigint; readonly deposit: bigint }
+  /** At most what a deployment with a mock takes, and what the largest verifier adds. */
+  readonly creation: { readonly contracts: bigint; readonly verifier: bigint }
 }
 
 export const forkGas: Readonly<Record<L1Fork, ForkGas>> = {
@@ -65,7 +77,8 @@ export const forkGas: Readonly<Record<L1Fork, ForkGas>> = {
     debt: 20_200n,
     fund: 21_000n,
     booking: 48_000n,
-    posting: { checkpoint: 210_000n, payment: 35_400n, deposit: 37_100n }
+    posting: { checkpoint: 210_000n, payment: 35_400n, deposit: 37_100n },
+    creation: { contracts: 17_000_000n, verifier: 6_000_000n }
   },
   Amsterdam: {
     groth16: { update: 498_000n, block: 54_450n, checkpoint: 3_350n, ancestry: 75_000n, ancestryProof: 45_100n },
@@ -80,7 +93,8 @@ export const forkGas: Readonly<Record<L1Fork, ForkGas>> = {
     debt: 110_000n,
     fund: 35_000n,
     booking: 150_000n,
-    posting: { checkpoint: 307_500n, payment: 42_700n, deposit: 44_400n }
+    posting: { checkpoint: 307_500n, payment: 42_700n, deposit: 44_400n },
+    creation: { contracts: 120_000_000n, verifier: 45_000_000n }
   }
 }
 

@@ -74,6 +74,8 @@ export interface Group {
   readonly workers: number
   readonly speed: number
   readonly settling: typeof SettlingConfig.Type
+  /** The ether of each account at the start. Only whole nodes heed it. Default: more than they can spend. */
+  readonly funds?: bigint
   readonly isAway: (second: number) => boolean
   /** Whether its provers have their bonds in the registry. */
   readonly isBonded: (second: number) => boolean

@@ -165,6 +165,7 @@ const run = Effect.fnUntraced(function*(market: Market, onProgress: (done: numbe
         programs: (model) => ({ ...programs?.(address)(model) ?? model, memoryFor: () => 0 })
       }
       const operator = yield* makeOperator({ ...own, ...settingsOf(market, group, now) })
+      if (group.funds !== undefined) yield* Ref.set(chain.fundsOf(address), group.funds)
       nodes.push({ group, operator, start: yield* starterOf(operator, group, key) })
     }
   }

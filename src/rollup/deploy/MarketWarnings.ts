@@ -15,14 +15,18 @@ export const wastesCheckpoints = (checkpointInterval: number, blocksPerUpdate: n
   return blocksPerUpdate >= 4 * checkpointInterval
 }
 
-/** @param baseFee L1's present base fee */
-export function* marketWarnings(terms: RollupTerms, baseFee: bigint): Generator<string> {
+/**
+ * @param baseFee L1's present base fee
+ * @param isTestnet a test rollup need not outlast a spike, so only the present base fee counts
+ */
+export function* marketWarnings(terms: RollupTerms, baseFee: bigint, isTestnet: boolean = false): Generator<string> {
   const { blockGas, market, parameters, price } = terms
   if (market === undefined) return
   const rules = rulesOf(parameters)
-  if (market.highestBaseFee < expensiveWeek) {
+  if (market.highestBaseFee < (isTestnet ? baseFee : expensiveWeek)) {
+    const why = isTestnet ? `is ${gwei(baseFee, 3)} now` : `stayed near ${gwei(expensiveWeek)} in early March 2024`
     yield `\`market.highestBaseFee\` is ${gwei(market.highestBaseFee)}, and can never change. Blocks wait while gas ` +
-      `costs more, and Ethereum's base fee stayed near ${gwei(expensiveWeek)} in early March 2024: raise the value`
+      `costs more, and ${isTestnet ? "L1" : "Ethereum"}'s base fee ${why}: raise the value`
   }
   const fullPot = price.floor * BigInt(blockGas)
   if (rules.minPot > 10n * fullPot) {

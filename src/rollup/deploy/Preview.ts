@@ -6,7 +6,7 @@ import { readJoinFile } from "../../chains/JoinFile.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
 import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { isDevelopmentChain, isPublicTestnet } from "../../domain/DevelopmentChain.ts"
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
@@ -150,7 +150,7 @@ export const showPreview = (
       ...yield* scheduleWarnings(rollup, changes),
       ...file.source?.closeOnPause === false ? yield* cutWarnings(rollup) : [],
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
-      ...baseFee === undefined ? [] : [...marketWarnings(file, baseFee), ...incentiveWarnings(file)],
+      ...baseFee === undefined ? [] : [...marketWarnings(file, baseFee, isPublicTestnet(options.chainId)), ...incentiveWarnings(file)],
       ...baseFee === undefined ? [] : idleWarnings(file.parameters, rollup.speed.encodeTime),
       ...sharingWarnings(file, rollup.speed.encodeTime),
       ...governance.warnings,

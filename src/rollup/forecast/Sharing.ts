@@ -17,7 +17,7 @@ import type { Fact } from "../config/Fact.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 
 export const ledRunsExplained: string = [
-  "By default, provers race for each update. A prover that withholds its proofs can then front-run the others.",
+  "In an open race, provers compete for each update. A prover that withholds its proofs can then front-run the others.",
   "With led runs, each bonded prover books a run of batches that it may settle first, so withholding no longer pays.",
   "If a leader is late, its deputy may settle, and then anyone. Users wait longer for that run.",
   "Led runs need smaller updates, which can double the rollup's L1 gas."

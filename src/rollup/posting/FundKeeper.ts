@@ -8,7 +8,7 @@ import { type Allowance, allowedFor, startAllowance, withProgress, withSigned } 
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { hasFund, type MarketRules, noMarketRules, type WithMarket } from "../../domain/contracts/MarketRules.ts"
 import { ether } from "../../domain/Ether.ts"
-import { blockCost, type Deposit, depositDue, depositGrant, keptCheckpoints, limitDeposit } from "../../domain/fees/FundDeposit.ts"
+import { blockCost, checkpointGas, type Deposit, depositDue, depositGrant, keptCheckpoints, limitDeposit } from "../../domain/fees/FundDeposit.ts"
 import { advanceFor } from "../../domain/fees/MarketSizing.ts"
 import { depositRules } from "../../domain/fees/RefundSizing.ts"
 import type { Address } from "../../domain/Hash.ts"
@@ -32,9 +32,6 @@ export interface FundOptions {
   /** The most that deposits and prover fees may take in 24 hours. Default: no limit. */
   readonly paymentBudget?: GasBudget | undefined
 }
-
-/** What the account must have for a checkpoint and its payment, in gas at the base fee. An offer allows for twice it. */
-export const checkpointGas = 600_000n
 
 const step = "paying into the settlement fund"
 

@@ -1,5 +1,5 @@
 /**
- * What a validator answers beside the ledger's routes (`docs/rollup/validators.md`).
+ * What a validator answers beside the ledger's routes.
  */
 import { Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerRequest } from "effect/http"

@@ -7,7 +7,7 @@ import { blocksIn, commandsOf, pages, textOf } from "./pages.ts"
 const followed = {
   "docs/reference/api.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/rollup/ceremony.md": "test/e2e/guides/Ceremony.heavy.test.ts",
-  "docs/rollup/deployment.md": "test/e2e/guides/Team.heavy.test.ts",
+  "docs/rollup/deployment.md": "test/e2e/guides/Validators.heavy.test.ts",
   "docs/start/devnet.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/money.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/prover/hosts.md": "test/e2e/guides/Operator.heavy.test.ts",
@@ -16,7 +16,6 @@ const followed = {
   "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
   "docs/rollup/simulate.md": "test/e2e/examples/Guides.heavy.test.ts",
-  "docs/rollup/validators.md": "test/e2e/guides/Validators.heavy.test.ts",
   "docs/rollup/your-own-rollup.md": "test/e2e/package.heavy.test.ts",
   "examples/bls12-381/README.md": "test/e2e/examples/Bls.heavy.test.ts",
   "examples/bridge/README.md": "test/e2e/examples/Bridge.long.test.ts",
@@ -128,6 +127,9 @@ const aboutTests = ["CONTRIBUTING.md", "docs/contributor/testing.md", "docs/cont
 /** Their commands need an incident. `Commands.test.ts` checks each one's flags, and `guides/Lifecycle.long.test.ts` plays the rollup's. */
 const runbooks = ["docs/prover/keys.md", "docs/prover/troubleshooting.md", "docs/rollup/decisions.md", "docs/rollup/recovery.md"]
 
+/** Its commands need a public testnet. `Commands.test.ts` checks their flags. */
+const testnet = "docs/rollup/testnet.md"
+
 const shellBlocksOf = (page) => blocksIn(textOf(page)).filter(({ language }) => ["", "bash", "console", "sh", "shell"].includes(language))
 const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsOf(text))
 
@@ -151,9 +153,16 @@ describe("the guides", () => {
     expect(commandsIn(page).filter((command) => !/^npm (ci|run|start|test)\b/.test(command))).toEqual([])
   })
 
+  it("the testnet's page is short, and needs at most ten commands until the first settlement", () => {
+    expect(textOf(testnet).split(/\s+/).length).toBeLessThanOrEqual(800)
+    const commands = commandsIn(testnet)
+    expect(commands.filter((command) => !command.startsWith("lignum "))).toEqual([])
+    expect(commands.slice(0, 10)).toContainEqual(expect.stringMatching(/^lignum watch/))
+  })
+
   it("include every page that has commands", () => {
     // The reference has the help's examples, which `Commands.test.ts` parses.
-    const known = new Set(["docs/reference/commands.md", ...Object.keys(followed), ...Object.keys(listed), ...aboutTests, ...runbooks])
+    const known = new Set(["docs/reference/commands.md", testnet, ...Object.keys(followed), ...Object.keys(listed), ...aboutTests, ...runbooks])
     expect(pages.filter((page) => !known.has(page) && commandsIn(page).length > 0)).toEqual([])
   })
 })

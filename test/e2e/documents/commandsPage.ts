@@ -10,7 +10,7 @@ const guides = [
   [["authorise"], "[Protect the key](../prover/keys.md#keep-the-bonds-key-offline)"],
   [["leave", "withdraw"], "[Leave](../prover/maintenance.md#leave)"],
   [["quote", "prover-gas"], "[The price of proving](../spec/prices.md)"],
-  [["configure", "validator", "post"], "[Configure a rollup](../rollup/validators.md), [Write a sequencer](../rollup/sequencer.md)"],
+  [["configure", "validator", "post"], "[Deploy to a testnet](../rollup/testnet.md), [Write a sequencer](../rollup/sequencer.md)"],
   [["simulate"], "[Simulate your rollup](../rollup/simulate.md)"],
   [["deploy", "check deployment"], "[Go live](../rollup/deployment.md)"],
   [["check source"], "[L2 nodes and batches](../rollup/sources.md#check-a-node)"],

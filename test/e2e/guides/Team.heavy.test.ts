@@ -1,36 +1,13 @@
 // @module-tag realtime
-/** The commands of the pages for a rollup's team. */
-import { assert, it } from "@effect/vitest"
+/** The commands of the page for a team with its own sequencer. */
+import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
-import { join } from "node:path"
-import { createTestClient, http, parseEther } from "viem"
-import { writeStandIn } from "../../../bench/rig/StandIn.ts"
-import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
-import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
+import { guideShell } from "../examples/guideShell.ts"
 import { live } from "../../rollup/deploying.ts"
 import { until } from "../../support/until.ts"
-
-const anvilAt = ({ url }) => createTestClient({ mode: "anvil", transport: http(url) })
-
-it.live("by docs/rollup/deployment.md, a team deploys a governed rollup for an L2, and checks it", () =>
-  Effect.gen(function*() {
-    const [l1, l2] = yield* Effect.forEach([31_337, 7], (chainId) => Anvil.start({ port: 0, chainId }))
-    const folder = yield* temporaryFolder
-    writeStandIn(join(folder, "keys"))
-    yield* Effect.promise(() => anvilAt(l2).mine({ blocks: 100, interval: 3 }))
-    const guide = textOf("docs/rollup/deployment.md").replaceAll("https://l1.example", l1.url)
-      .replaceAll("http://127.0.0.1:9545", l2.url).replace("--governor SAFE", `--governor 0x${"5a".repeat(20)}`)
-    const { commands: [create, configure, deploy, check], run } = yield* guideShell(guide, folder)
-    yield* run(create)
-    for (const name of ["bob", "carol", "dave"]) yield* run(create.replaceAll("alice", name).replace("validator.key", `${name}.key`))
-    const [, address] = /account is (0x\w{40})/.exec((yield* run(configure)).stdout)
-    yield* Effect.promise(() => anvilAt(l1).setBalance({ address, value: parseEther("1000") }))
-    yield* run(deploy)
-    assert.match((yield* run(check)).stdout, /checks passed/)
-  }).pipe(Effect.scoped))
 
 live("by docs/rollup/sequencer.md, a team asks for its next header, and has a checkpoint signed", (its) =>
   Effect.gen(function*() {

@@ -3,7 +3,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"
-import { createTestClient, http } from "viem"
+import { createTestClient, http, parseEther } from "viem"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
@@ -11,38 +11,48 @@ import { commandsOf, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { until } from "../../support/until.ts"
 
-it.live("docs/rollup/validators.md leads to a checkpoint of a chain's finalized blocks", () =>
+it.live("docs/rollup/deployment.md leads to a checked rollup, and a checkpoint of a chain's finalized blocks", () =>
   Effect.gen(function*() {
     const [l1, chain] = yield* Effect.forEach([31_337, 7], (chainId) => Anvil.start({ port: 0, chainId }))
     const ports = yield* freePorts(6)
     const folder = yield* temporaryFolder
-    const guide = textOf("docs/rollup/validators.md").replaceAll(/\b460([0-3])\b/g, (_, i) => ports[i]).replaceAll("9000", ports[4])
-      .replaceAll("http://127.0.0.1:8545", l1.url).replaceAll("http://127.0.0.1:9545", chain.url).replace("\"ACCOUNT\"", `"'$account'"`)
-    const mine = (blocks) => Effect.promise(() => createTestClient({ mode: "anvil", transport: http(chain.url) }).mine({ blocks, interval: 3 }))
-    writeStandIn(join(folder, "rehearsal/stand-in"))
+    const guide = textOf("docs/rollup/deployment.md").replaceAll("https://l1.example", l1.url)
+      .replaceAll("http://127.0.0.1:9545", chain.url).replace("prover.example:9000", `127.0.0.1:${ports[4]}`)
+      .replace("--governor SAFE", `--governor 0x${"5a".repeat(20)} --settle-within "10 minutes"`)
+    const anvilAt = ({ url }) => createTestClient({ mode: "anvil", transport: http(url) })
+    const mine = (blocks) => Effect.promise(() => anvilAt(chain).mine({ blocks, interval: 3 }))
+    writeStandIn(join(folder, "keys"))
     yield* mine(100)
 
-    const { commands, run, said, start } = yield* guideShell(guide, folder)
-    const [copy, create, configure, fund, deploy, validate, post, init, prove, watch] = commands
+    const { commands: [create, configure, deploy, check, validate], run, said, start } = yield* guideShell(guide, folder)
     const fundAfter = Effect.fnUntraced(function*(printing) {
-      const [, account] = /account is (0x\w{40})/.exec((yield* run(printing)).stdout)
-      yield* run(`account=${account}\n${fund.trim()} --noproxy '*'`)
+      const [, address] = /account is (0x\w{40})/.exec((yield* run(printing)).stdout)
+      yield* Effect.promise(() => anvilAt(l1).setBalance({ address, value: parseEther("1000") }))
     })
-    yield* run(`${copy}\n${create}`)
+    const names = ["alice", "bob", "carol", "dave"]
+    const keyOf = (command, name) => name === "alice" ? command : command.replace("validator.key", `${name}.key`)
+    yield* run(create)
+    for (const [i, name] of names.entries()) {
+      yield* run(keyOf(create, name).replace("https://alice.example", `http://127.0.0.1:${ports[i]}`).replace("alice", name))
+    }
     yield* fundAfter(configure)
     assert.notInclude((yield* run(deploy)).stderr, "provers cannot find each other")
-    yield* Effect.forEach([...commandsOf(validate), post], start)
-    yield* fundAfter(init)
-    const [register, node] = commandsOf(prove)
-    yield* run(`cd prover\n${register}`)
-    yield* start(`${node} --api-port ${ports[5]} --config prover/prover.json`)
+    assert.match((yield* run(check)).stdout, /checks passed/)
+    for (const [i, name] of names.entries()) {
+      yield* start(`${keyOf(commandsOf(validate)[0], name)} --data ${name} --port ${ports[i]}`)
+    }
+    yield* start("lignum post --config rollup.json")
+    const peer = `127.0.0.1:${ports[4]}`
+    yield* fundAfter(`lignum init --join join.json --l1 ${l1.url} --l1-key-file prover.key --keys keys --gossip-listen ${peer}`)
+    yield* run("lignum register")
+    yield* start(`lignum node --api-port ${ports[5]}`)
     yield* until("the prover's node runs", () => said().includes("NodeRunning"))
     yield* mine(100)
     yield* until(
       "L1 has a checkpoint, and the validators miss their witnesses",
       () => /the newest checkpoint on L1 is of \w+ [1-9]/.test(said()) && said().includes("WitnessMissing")
     )
-    assert.isAbove(JSON.parse((yield* run(`${watch.trim()} --json`)).stdout).rollup.settling.checkpointedBlock, 0)
+    assert.isAbove(JSON.parse((yield* run(`lignum watch --join join.json --l1 ${l1.url} --once --json`)).stdout).rollup.settling.checkpointedBlock, 0)
     const located = JSON.parse((yield* run(`lignum locate 37 --l1 ${l1.url} --json`)).stdout)
     assert.include(located, { stage: "checkpointed", batch: 1, settledHeight: 36 })
     // anvil's newest 64 blocks are not final.

@@ -1,0 +1,62 @@
+// @module-tag realtime
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { readFileSync } from "node:fs"
+import { hasScript, inTerminal } from "./terminal.ts"
+import { governor, quietTeam, sepolia, startL1 } from "./testnet.ts"
+
+const teamOn = (chainId, fork) => Effect.flatMap(startL1({ chainId, fork }), quietTeam)
+const recommended = `--recommended --governor ${governor}`
+const verifierGas = { update: 280_000 }
+
+it.live("on a testnet, a script keeps its result, and `--recommended` gives amounts for a faucet", () =>
+  Effect.gen(function*() {
+    const { configure } = yield* teamOn(sepolia, "Amsterdam")
+    const script = yield* configure()
+    expect([script.json.market, script.json.parameters.bond]).toEqual([{ highestBaseFee: "100 gwei", verifierGas }, "1 ETH"])
+    expect(script.stderr).toMatch(/test ether +2\.\d+ ETH/)
+
+    expect((yield* configure("--recommended")).stderr).toMatch(/so add --governor /)
+    const { json, stderr } = yield* configure(recommended)
+    expect(json.market).toEqual({ highestBaseFee: "20 gwei", verifierGas, ledRuns: true, signalIdle: expect.any(String) })
+    expect([json.governor.toLowerCase(), json.parameters.bond, json.settleWithin]).toEqual([governor, "0.01 ETH", "1 hour"])
+    expect(stderr).not.toContain("does not cover")
+
+    const own = yield* configure("--recommended --governor none --strangers no --highest-base-fee 50gwei")
+    expect([own.json.governor, own.json.market]).toEqual([undefined, { highestBaseFee: "50gwei", verifierGas }])
+  }))
+
+it.live("before Amsterdam, it sizes the refund for that fork, or says why not", () =>
+  Effect.gen(function*() {
+    const mainnet = yield* teamOn(1, "Osaka")
+    const script = yield* mainnet.configure()
+    expect(script.json.market).toEqual({ highestBaseFee: "100 gwei", verifierGas })
+    expect(script.stderr).toMatch(/WARN the refund does not cover .* 26 January 2027, .* Add --recommended/)
+
+    const { json, stderr } = yield* mainnet.configure(recommended)
+    expect(json).toMatchObject({ market: { fork: "Amsterdam", highestBaseFee: "100 gwei", ledRuns: true }, parameters: { bond: "1 ETH" } })
+    expect(stderr).not.toMatch(/does not cover|test ether/)
+
+    const unknown = yield* (yield* teamOn(100, "Osaka")).configure(recommended)
+    expect(unknown.json.market.fork).toBeUndefined()
+    expect(unknown.stderr).toMatch(/WARN the refund does not cover .* no date for it on chain 100/)
+  }))
+
+it.live.skipIf(!hasScript)("a terminal suggests the same, and demands an answer about the governor", () =>
+  Effect.gen(function*() {
+    const { command, config, configure, source } = yield* teamOn(31_337, "Osaka")
+    const answers = {
+      "Gas of its verifier": "\r",
+      "Highest settlement latency": "\r",
+      "Highest base fee": "\r",
+      "Your own prover": "\r",
+      "Address of the Safe": "\r",
+      "this has no default": `${governor}\r`,
+      "The most that you pay": "\r",
+      "Do you expect permissionless": "\r"
+    }
+    expect(yield* Effect.promise(() => inTerminal(`${command} --source '${source}'`, answers))).toBe(0)
+    const typed = JSON.parse(readFileSync(config, "utf8"))
+    expect(typed.market).toMatchObject({ fork: "Amsterdam", ledRuns: true })
+    expect({ ...typed, $schema: "" }).toEqual({ ...(yield* configure(recommended)).json, $schema: "" })
+  }))
