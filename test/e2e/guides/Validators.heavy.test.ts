@@ -47,7 +47,8 @@ it.live("docs/rollup/deployment.md leads to a checked rollup, and a checkpoint o
     yield* run("lignum register")
     yield* start(`lignum node --api-port ${ports[5]}`)
     yield* until("the prover's node runs", () => said().includes("NodeRunning"))
-    yield* mine(100)
+    // Ten minutes of blocks fill a checkpoint's batches, wherever the first one begins.
+    yield* mine(200)
     yield* until(
       "L1 has a checkpoint, and the validators miss their witnesses",
       () => /the newest checkpoint on L1 is of \w+ [1-9]/.test(said()) && said().includes("WitnessMissing")
@@ -56,5 +57,5 @@ it.live("docs/rollup/deployment.md leads to a checked rollup, and a checkpoint o
     const located = JSON.parse((yield* run(`lignum locate 37 --l1 ${l1.url} --json`)).stdout)
     assert.include(located, { stage: "checkpointed", batch: 1, settledHeight: 36 })
     // anvil's newest 64 blocks are not final.
-    for (const [, height] of said().matchAll(/has the blocks \d+ to (\d+)/g)) assert.isAtMost(Number(height), 200 - 64)
+    for (const [, height] of said().matchAll(/has the blocks \d+ to (\d+)/g)) assert.isAtMost(Number(height), 300 - 64)
   }).pipe(Effect.scoped))
