@@ -1,11 +1,26 @@
 // @module-tag realtime
-import { it } from "@effect/vitest"
+import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { runNodes } from "../../src/laboratory/market/NodeEngine.ts"
 import { startGeth } from "../e2e/geth/Geth.ts"
 import { hasGo } from "../support/go.ts"
-import { expectCreationGas } from "./testnetEther.ts"
+import { configured, expectCreationGas, gwei } from "./testnetEther.ts"
 
 it.live.skipIf(!hasGo)(
   "a deployment takes the table's gas under Amsterdam",
   () => Effect.flatMap(startGeth("Amsterdam"), ({ fund, url }) => expectCreationGas("Amsterdam", url, fund))
 )
+
+/** A sole prover sends as many updates in half a day as each of two does in a whole one, and is faster to simulate. */
+it.live("a whole node settles a day's share with no more than the printed ether", () =>
+  Effect.gen(function*() {
+    const { forGas, market } = yield* configured(gwei / 10n)
+    const [group] = market.groups
+    const sole = { ...group, accounts: group.accounts.slice(0, 1), funds: forGas }
+    const { blocks, outcome } = yield* runNodes({ ...market, groups: [sole], seconds: 12 * 3_600 })
+    const claims = blocks.flatMap(({ transactions }) => transactions).filter(({ transaction }) => transaction.call.kind === "claim")
+    expect(outcome.longestWait).toBeLessThan(3_600)
+    expect([outcome.missedRuns, outcome.shortRefunds]).toEqual([0, 0])
+    expect(outcome.provers[0].gas, "the ether lasts only with claims").toBeGreaterThan(forGas)
+    expect(claims).not.toEqual([])
+  }))

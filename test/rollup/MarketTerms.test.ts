@@ -131,6 +131,13 @@ describe("what follows from the highest base fee", () => {
     expect(await rulesWith({ ledRuns: false, leadTime: "20 minutes" })).toEqual(race)
   })
 
+  it("on a testnet, the highest base fee need only exceed the present one", async () => {
+    const terms = await termsOf({ checkpointInterval: 64, market: { ...market, highestBaseFee: "20 gwei" } })
+    expect([...marketWarnings(terms, gwei)].join()).toContain("March 2024")
+    expect([...marketWarnings(terms, gwei, true)]).toEqual([])
+    expect([...marketWarnings(terms, 25n * gwei, true)].join()).toContain("is 25 gwei now")
+  })
+
   it("warns of many checkpoints within one update", async () => {
     expect([...marketWarnings(await termsOf({ market }), 1n)].join()).toMatch(/raise `checkpointInterval` to 64$/)
   })
