@@ -51,7 +51,9 @@ it.live("a mock deploys on Sepolia only with consent, and its warning outlasts a
     expect(await configure()).toMatchObject(ending(0, "`deploy` will refuse the keys in mock"))
     expect(await deploy()).toMatchObject(ending(2, "anyone can forge: use a real proof system"))
     rmSync("rollup.json")
-    expect(await configure("--development-keys")).toMatchObject(ending(0, warning))
+    const configured = await configure("--development-keys")
+    expect(configured).toMatchObject(ending(0, warning))
+    expect(configured.text).not.toContain("provers get nothing to execute")
     edit("rollup.json", { l1: { ...read("rollup.json").l1, confirmations: 1 } })
     expect(await deploy()).toMatchObject({ code: 0 })
 

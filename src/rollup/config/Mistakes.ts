@@ -3,7 +3,7 @@
  */
 import { Effect, FileSystem } from "effect"
 import { hostsOf, urlsOf } from "../../chains/l1/Providers.ts"
-import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { isDevelopmentChain, isPublicTestnet } from "../../domain/DevelopmentChain.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
 import type { RollupFile } from "./RollupFile.ts"
@@ -26,8 +26,9 @@ function* providerWarnings({ l1: { url } }: RollupFile): Generator<string> {
   }
 }
 
-function* witnessWarnings({ l1: { chainId }, source }: RollupFile): Generator<string> {
-  if (source?.witnesses !== false || isDevelopmentChain(chainId)) return
+function* witnessWarnings({ developmentKeys, l1: { chainId }, source }: RollupFile): Generator<string> {
+  const takesMocks = isDevelopmentChain(chainId) || (developmentKeys && isPublicTestnet(chainId))
+  if (source?.witnesses !== false || takesMocks) return
   yield "`source.witnesses` is false, so provers get nothing to execute. Remove it, unless your proofs are mocks"
 }
 

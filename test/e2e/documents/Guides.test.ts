@@ -16,6 +16,7 @@ const followed = {
   "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
   "docs/rollup/simulate.md": "test/e2e/examples/Guides.heavy.test.ts",
+  "docs/rollup/testnet.md": "test/e2e/testnet/Page.long.test.ts",
   "docs/rollup/your-own-rollup.md": "test/e2e/package.heavy.test.ts",
   "examples/bls12-381/README.md": "test/e2e/examples/Bls.heavy.test.ts",
   "examples/bridge/README.md": "test/e2e/examples/Bridge.long.test.ts",
@@ -127,7 +128,6 @@ const aboutTests = ["CONTRIBUTING.md", "docs/contributor/testing.md", "docs/cont
 /** Their commands need an incident. `Commands.test.ts` checks each one's flags, and `guides/Lifecycle.long.test.ts` plays the rollup's. */
 const runbooks = ["docs/prover/keys.md", "docs/prover/troubleshooting.md", "docs/rollup/decisions.md", "docs/rollup/recovery.md"]
 
-/** Its commands need a public testnet. `Commands.test.ts` checks their flags. */
 const testnet = "docs/rollup/testnet.md"
 
 const shellBlocksOf = (page) => blocksIn(textOf(page)).filter(({ language }) => ["", "bash", "console", "sh", "shell"].includes(language))
@@ -162,7 +162,7 @@ describe("the guides", () => {
 
   it("include every page that has commands", () => {
     // The reference has the help's examples, which `Commands.test.ts` parses.
-    const known = new Set(["docs/reference/commands.md", testnet, ...Object.keys(followed), ...Object.keys(listed), ...aboutTests, ...runbooks])
+    const known = new Set(["docs/reference/commands.md", ...Object.keys(followed), ...Object.keys(listed), ...aboutTests, ...runbooks])
     expect(pages.filter((page) => !known.has(page) && commandsIn(page).length > 0)).toEqual([])
   })
 })

@@ -29,13 +29,18 @@ const patiently = { schedule: Schedule.spaced("250 millis"), times: 480 }
 
 const isRunning = (child) => child !== undefined && child.exitCode === null && child.signalCode === null
 
-/** geth's development chain begins with forks that Ethereum does not have yet. */
-const initAt = async (fork, data) => {
-  const geth = (...args) => promisify(execFile)(join(folder, "geth"), args)
+const geth = (...args) => promisify(execFile)(join(folder, "geth"), args)
+
+/** The genesis of geth's development chain, without the forks that Ethereum does not have yet. geth must be built. */
+export const genesisAt = async (fork: "Osaka" | "Amsterdam") => {
   const genesis = JSON.parse((await geth("--dev", "dumpgenesis")).stdout)
-  const config = { ...genesis.config, amsterdamTime: fork === "Amsterdam" ? 0 : undefined, bogotaTime: undefined }
+  return { ...genesis, config: { ...genesis.config, amsterdamTime: fork === "Amsterdam" ? 0 : undefined, bogotaTime: undefined } }
+}
+
+const initAt = async (fork, data) => {
+  const genesis = await genesisAt(fork)
   const alloc = { ...genesis.alloc, [developer]: { balance: toHex(parseEther("1000000")) } }
-  writeFileSync(join(data, "genesis.json"), JSON.stringify({ ...genesis, config, alloc, gasLimit: toHex(60_000_000) }))
+  writeFileSync(join(data, "genesis.json"), JSON.stringify({ ...genesis, alloc, gasLimit: toHex(60_000_000) }))
   await geth("init", `--datadir=${data}`, join(data, "genesis.json"))
 }
 

@@ -16,19 +16,22 @@ const timeLimit = 20 * 60_000
 
 const usualPath = process.env.PATH.split(delimiter).filter((folder) => !folder.includes("node_modules"))
 
-/** A shell in a folder, which is made if needed. `programs` are the first folders of its PATH. */
-export const shellIn = (cwd, { env = {}, programs = [] } = {}) => {
+/** The variables of a user in a folder. `programs` are the first folders of the PATH. */
+export const userVariables = (cwd, { env = {}, programs = [] } = {}) => ({
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(LIGNUM_|NODE_(COMPILE_CACHE|ENV|PATH)$)/.test(name))),
+  PATH: [...programs, ...usualPath].join(delimiter),
+  XDG_CACHE_HOME: join(cwd, ".cache"),
+  npm_config_audit: "false",
+  npm_config_prefer_offline: "true",
+  // npx must never fetch the other project that has this name.
+  npm_config_yes: "false",
+  ...env
+})
+
+/** A shell in a folder, which is made if needed. */
+export const shellIn = (cwd, user = {}) => {
   mkdirSync(cwd, { recursive: true })
-  const variables = {
-    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(LIGNUM_|NODE_(COMPILE_CACHE|ENV|PATH)$)/.test(name))),
-    PATH: [...programs, ...usualPath].join(delimiter),
-    XDG_CACHE_HOME: join(cwd, ".cache"),
-    npm_config_audit: "false",
-    npm_config_prefer_offline: "true",
-    // npx must never fetch the other project that has this name.
-    npm_config_yes: "false",
-    ...env
-  }
+  const variables = userVariables(cwd, user)
   const attempt = async (commands) => {
     const options = { cwd, env: variables, detached: true, stdio: ["ignore", "pipe", "pipe"] }
     const child = spawn("bash", ["-e", "-o", "pipefail", "-c", commands], options)

@@ -22,7 +22,7 @@ const required = /^test\/e2e\/(promises\/\w+|guides\/Upgrade)\.(slow|heavy)\./
 const manual = /^test\/e2e\/(sp1|evm|op-stack)\/\w+\.long\./
 
 /** These run a whole chain in real time, and time out beside other tests. */
-export const runsAlone = (name: string): boolean => /\/(chain|CometBft|Lifecycle|Tour|NewGenesis)\.long\./.test(name)
+export const runsAlone = (name: string): boolean => /\/(chain|CometBft|Lifecycle|Page|Tour|NewGenesis)\.long\./.test(name)
 
 /** A test in `test/a/b` tests `src/a/b`, or else `src/a`. These also test the files whose paths begin so. */
 export const alsoTested: ReadonlyArray<readonly [tests: RegExp, ...paths: Array<string>]> = [
@@ -43,6 +43,7 @@ export const alsoTested: ReadonlyArray<readonly [tests: RegExp, ...paths: Array<
   [/\/Bls\./, "examples/bls12-381/"],
   [/^test\/e2e\/(guides\/|examples\/Guides)/, "docs/prover/", "docs/rollup/", "src/cli/"],
   [/guides\/(Lifecycle|Upgrade)\./, "test/e2e/guides/lifecycle/", "src/rollup/", "examples/repair/"],
+  [/^test\/e2e\/testnet\//, "docs/rollup/testnet.md", "packaging/", "src/cli/", "src/rollup/", "src/domain/fees/"],
   [/^test\/e2e\/(install\/|package\.)/, "packaging/", "package", "flake.", "docs/start/"],
   [/^test\/e2e\/(containers|ops)\//, "Dockerfile", "ops/", "packaging/"],
   [/documents\/Site\./, "site/", "docs/"],

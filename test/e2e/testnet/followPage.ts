@@ -1,0 +1,126 @@
+/** Follows the page "Deploy to a testnet". Only its placeholders, its ports and the addresses to listen on change. */
+import { assert } from "@effect/vitest"
+import { Deferred, Effect, Fiber } from "effect"
+import { copyFileSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+import { createPublicClient, http, isAddressEqual, parseEther } from "viem"
+import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import { freePorts } from "../../../src/platform/net/FreePorts.ts"
+import { until } from "../../support/until.ts"
+import { blocksIn, commandsOf } from "../documents/pages.ts"
+import { epochSlots, slotTime } from "./Consensus.ts"
+import type { Pace } from "./Pace.ts"
+import { readerIn } from "./Reader.ts"
+import { startQuietL2, startTestnet } from "./Testnet.ts"
+
+const hour = 3_600
+const warning = "anyone can forge this rollup's proofs"
+
+const commandsIn = (text: string): ReadonlyArray<string> =>
+  blocksIn(text).filter(({ language }) => language === "sh").flatMap((block) => commandsOf(block.text))
+
+const isDaemon = (command: string): boolean => /^lignum (validator run|post|node)\b/.test(command)
+const inOneLine = (text: string): string => text.replaceAll(/\s+/g, " ")
+
+/** The amount in a row of the page's table, or of the one that `configure` prints. */
+const etherFor = (who: string, text: string): bigint => parseEther(new RegExp(`${who}[ |]+([\\d.]+) ETH`).exec(text)[1])
+
+/** @param programs the folders in which a user's shell finds `lignum` and `node` */
+export const followPage = Effect.fnUntraced(function*(page: string, folder: string, programs: ReadonlyArray<string>, pace: Pace) {
+  const broken = yield* Deferred.make<never>()
+  const watchOver = (part: Effect.Effect<unknown>) => Effect.forkScoped(Effect.onError(part, (cause) => Deferred.failCause(broken, cause)))
+  const l1 = yield* startTestnet(folder, pace)
+  const l2 = yield* startQuietL2(pace)
+  yield* Effect.forEach([l1.running, l2.running], (fiber) => watchOver(Fiber.join(fiber)))
+  const [ledgerPort, peerPort] = yield* freePorts(2)
+
+  const readerAt = (name: string, provider: string, nodeFlags: string) => {
+    const values = {
+      "http://127.0.0.1:9545": l2.url,
+      "https://l1.example": provider,
+      "WALLET": `0x${"7".repeat(40)}`,
+      "team.example:4600": `127.0.0.1:${ledgerPort}`,
+      "team.example:9000": `127.0.0.1:${peerPort}`,
+      "0.0.0.0:9000": `127.0.0.1:${peerPort}`,
+      "--host 0.0.0.0": `--port ${ledgerPort}`,
+      "lignum node": `lignum node --api-port 0 ${nodeFlags}`
+    }
+    const amend = (command: string): string => {
+      const amended = command.replace(new RegExp(Object.keys(values).map(RegExp.escape).join("|"), "g"), (text) => values[text])
+      assert.notMatch(amended, /\.example|0\.0\.0\.0/, "the page has a placeholder that this test does not know")
+      return amended
+    }
+    return readerIn({ folder: join(folder, name), programs, env: pace.variables, amend })
+  }
+  const team = readerAt("team", l1.urls[0], "")
+  const stranger = readerAt("stranger", l1.urls[1], "--gossip-listen /ip4/127.0.0.1/tcp/0")
+
+  /** Types commands, and gives each new account the page's amount. Returns those accounts. */
+  const type = Effect.fnUntraced(function*(reader: typeof team, commands: ReadonlyArray<string>) {
+    const accounts = []
+    for (const command of commands) {
+      if (isDaemon(command)) {
+        yield* watchOver(yield* reader.start(command))
+        continue
+      }
+      const printed = yield* reader.run(command)
+      const [, role, account] = /The (rollup|prover)'s account is (0x\w{40})/.exec(printed) ?? []
+      if (account === undefined) continue
+      assert.include(inOneLine(printed), warning)
+      for (const who of role === "rollup" ? ["the rollup", "each prover"] : []) {
+        assert.isTrue(etherFor(who, printed) <= etherFor(who, page), `the page names too little for ${who}:\n${printed}`)
+      }
+      yield* l1.fund(account, etherFor(role === "rollup" ? "the rollup" : "each prover", page))
+      accounts.push(account)
+    }
+    return accounts
+  })
+
+  const client = createPublicClient({ transport: http(l1.urls[0], { timeout: 60_000 }) })
+  /** Waits until both providers have an update of this prover, so that no reorganisation drops it. */
+  const settledBy = (prover) => {
+    const { stateUpdate: address } = JSON.parse(readFileSync(join(team.folder, "join.json"), "utf8"))
+    const updates = async () => {
+      const toBlock = await client.getBlockNumber() - 1n
+      return client.getContractEvents({ address, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n, toBlock })
+    }
+    return until(`${prover} has settled a batch`, updates, {
+      holds: (events) => events.some(({ args }) => isAddressEqual(args.submitter, prover)),
+      every: pace.realTime(slotTime),
+      within: pace.realTime(hour)
+    })
+  }
+
+  const [ofTeam, ofStranger] = page.split(/^## .*independent prover.*$/m).map(commandsIn)
+  const watch = ofTeam.at(-1)
+  assert.match(watch, /^lignum watch /)
+
+  const story = Effect.gen(function*() {
+    yield* until("both chains have their history", () => l1.consensus.isLive && l2.isLive())
+    const [payer, first] = yield* type(team, ofTeam.slice(0, -1))
+    yield* settledBy(first)
+    const shown = inOneLine(yield* team.run(watch))
+    assert.match(shown, /L1 has settled up to batch [1-9]/)
+    assert.include(shown, warning)
+
+    copyFileSync(join(team.folder, "join.json"), join(stranger.folder, "join.json"))
+    const [second] = yield* type(stranger, ofStranger)
+    yield* settledBy(second)
+    const { alarms, rollup } = JSON.parse((yield* team.run(`${watch} --json`)).trim().split("\n").at(-1))
+    assert.deepStrictEqual(alarms.filter(({ code }) => !page.includes(`\`${code}\``)), [], "the page announces no such alarm")
+    assert.sameMembers(rollup.provers.filter(({ earnedWei }) => BigInt(earnedWei) > 0n).map(({ address }) => address), [first, second])
+
+    const before = yield* Effect.promise(() => l1.balanceOf(second))
+    yield* stranger.run("lignum claim")
+    yield* until("the second prover has its pay", () => l1.balanceOf(second), { holds: (balance) => balance > before })
+
+    // All that has happened on a chain with Sepolia's habits.
+    const { fullBlocks, missedSlots, reorged } = l1.consensus.seen
+    assert.isAbove(Math.min(fullBlocks, missedSlots), 0)
+    assert.includeMembers(reorged, [payer, first, second].map((account) => account.toLowerCase()))
+    const [head, final] = yield* Effect.promise(() => Promise.all(["latest", "finalized"].map((blockTag) => client.getBlock({ blockTag }))))
+    assert.isAbove(Number(final.number), 0)
+    assert.isAtLeast(Number(head.timestamp - final.timestamp), 2 * epochSlots * slotTime)
+  })
+  yield* Effect.raceFirst(story, Deferred.await(broken))
+})
