@@ -1,5 +1,6 @@
 /** Contracts that spend their gas on one kind of work. They are in the genesis, so that no calldata dilutes it. */
 import { concat, getAddress, maxUint256, size, toHex } from "viem"
+import { gasCap } from "../../../src/domain/outbox/TransactionSize.ts"
 import { samples } from "../sp1/precompiles.ts"
 import { assemble } from "./transactions.ts"
 
@@ -39,6 +40,26 @@ const full = Object.entries(fullAccounts(24_576))
 
 const bystander = 0xb0b
 
+/** Appends code that `condition` skips. `body` gets its own offset, which must stay below 256. */
+const guarded = (start, condition, body) => {
+  const skip = (end) => assemble(condition, end, "JUMPI")
+  const codeFor = (end) => concat([skip(end), body(size(start) + size(skip(end)))])
+  return concat([start, codeFor(size(start) + size(codeFor(1))), assemble("JUMPDEST")])
+}
+
+/**
+ * Calls itself while it has gas, and fills transient storage in the frames from a depth of about 250 on. ethrex copies
+ * each entry once for every frame that returns. The depth grows with the transaction's gas, of which little is used.
+ */
+const deepStores = () => {
+  const callItself = () => assemble(times(4, "PUSH0"), "ADDRESS", "GAS", "DELEGATECALL", "POP")
+  const firstKey = assemble(2 ** 32, "MUL")
+  const store = ["GAS", "DUP2", "ADD", "DUP1", "TSTORE"]
+  const fill = (at) => concat([firstKey, assemble("JUMPDEST", times(4, store), 1_000, "GAS", "GT", at + size(firstKey), "JUMPI")])
+  const descent = guarded(assemble("GAS"), ["DUP1", 20_000, "GT"], callItself)
+  return guarded(descent, [330_000, "DUP2", "GT"], fill)
+}
+
 /** What no call of a precompile shows. */
 export const opcodeLoads = {
   jumpdest: loop(times(1_000, "JUMPDEST")),
@@ -54,7 +75,9 @@ export const opcodeLoads = {
   "empty-calls": loop(times(10, staticCall(bystander, 0))),
   "much-code": assemble(full.map(([address]) => [address, "EXTCODESIZE", "POP"])),
   "long-calls": loop(staticCall(bystander, 100_000)),
-  "long-precompile-calls": loop(staticCall(0x01, 100_000, 0))
+  "long-precompile-calls": loop(staticCall(0x01, 100_000, 0)),
+  "large-calls": assemble(full.map(([address]) => staticCall(address, "PUSH0"))),
+  "deep-stores": deepStores()
 }
 
 const codes = { idle: "0x00", ...Object.fromEntries(Object.entries(samples).map(([name, sample]) => [name, calling(sample)])), ...opcodeLoads }
@@ -69,8 +92,8 @@ export const costlyAccounts = Object.fromEntries([
   ...loadNames.map((name) => [addressOfLoad(name), contract(codes[name])])
 ])
 
-/** A transaction that spends about so much gas on a load, or what one round of it takes. */
-export const load = (name, gas) => ({ to: addressOfLoad(name), gas: 21_000n + spareGas + gas })
+/** A transaction that spends about so much gas on a load, or what one round of it takes. `most` is the chain's limit. */
+export const load = (name, gas, most = gasCap) => ({ to: addressOfLoad(name), gas: name === "deep-stores" ? most : 21_000n + spareGas + gas })
 
 const callNames = Object.keys(samples)
 

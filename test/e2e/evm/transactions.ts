@@ -16,6 +16,7 @@ const opcodes = {
   SLT: 0x12,
   SAR: 0x1d,
   KECCAK256: 0x20,
+  ADDRESS: 0x30,
   BALANCE: 0x31,
   CALLER: 0x33,
   CALLDATALOAD: 0x35,

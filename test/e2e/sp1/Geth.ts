@@ -27,7 +27,7 @@ export class Geth {
   }
 
   /** Writes `genesis.json`, and starts geth with it. The chain has the fork Osaka, unless `forks` says otherwise. */
-  async start({ alloc = {}, baseFee = undefined, forks = {}, gasLimit = 11_500_000, gcmode = "archive", program = "geth", scheme = "hash" } = {}) {
+  async start({ alloc = {}, baseFee = undefined, forks = {}, gasLimit = 11_500_000, gcmode = "archive", program = "geth", scheme = "hash", writeTimeout = 30 } = {}) {
     const { programs } = this
     const usual = JSON.parse(await programs.run([program, "--dev", "dumpgenesis"]))
     this.genesis = {
@@ -43,7 +43,8 @@ export class Geth {
     const flags = `--dev --gcmode ${gcmode} --ipcdisable --history.logs.disable --cache 64 --http --http.api eth,debug,admin,dev,testing,web3 --http.port ${
       new URL(this.url).port
     }`
-    programs.start("geth", [...geth, ...flags.split(" ")])
+    programs.write("geth.toml", `[Node.HTTPTimeouts]\nWriteTimeout = ${writeTimeout * 1e9}\n`)
+    programs.start("geth", [...geth, "--config", "geth.toml", ...flags.split(" ")])
     await Effect.runPromise(until("geth answers", () => this.client.getChainId()))
   }
 

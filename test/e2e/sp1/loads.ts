@@ -1,6 +1,7 @@
 /** Measures what blocks cost to prove that spend their gas on one kind of work, and what a validator counts in them. */
 import { Effect } from "effect"
 import assert from "node:assert/strict"
+import { evmWitnessCap } from "../../../src/domain/source/BatchCap.ts"
 import { precompiles } from "../../../src/rollup/sources/CallCounter.ts"
 import { sourceAt, startChain } from "../evm/chain.ts"
 import { costlyAccounts, fullAccounts, load, loadNames } from "../evm/costlyWork.ts"
@@ -27,7 +28,7 @@ const beyond = (name, without, block) => {
 }
 
 /** Block 1 differs from later ones. Block 2 calls an empty contract, so it shows the costs that every block has. */
-const transactionsOf = (names) => ["idle", "idle", ...names].map((name) => load(name, loadGas))
+const transactionsOf = (names, mostGas) => ["idle", "idle", ...names].map((name) => load(name, loadGas, mostGas))
 
 const measureLoads = Effect.fnUntraced(function*(program, names) {
   const counters = Object.keys(precompiles)
@@ -35,11 +36,13 @@ const measureLoads = Effect.fnUntraced(function*(program, names) {
   return yield* Effect.forEach(names, (name, i) => Effect.map(measureBlock(program, 3 + i, counters), (block) => beyond(name, idle, block)))
 })
 
-const allLoads = loadNames.filter((name) => name !== "idle")
+export const allLoads = loadNames.filter((name) => name !== "idle")
 
-const ofEvm = Effect.fnUntraced(function*(names, forks, accounts = {}) {
-  const geth = yield* startChain({ alloc: { ...costlyAccounts, ...accounts }, forks })
-  for (const transaction of transactionsOf(names)) yield* Effect.promise(() => geth.makeBlock([transaction]))
+export const ofEvm = Effect.fnUntraced(function*(names, forks, accounts = {}) {
+  const geth = yield* startChain({ alloc: { ...costlyAccounts, ...accounts }, forks, gasLimit: 100_000_000 })
+  // Before Osaka, only the block limits a transaction's gas.
+  const mostGas = "osakaTime" in forks ? BigInt(evmWitnessCap) : undefined
+  for (const transaction of transactionsOf(names, mostGas)) yield* Effect.promise(() => geth.makeBlock([transaction]))
   const keys = geth.programs.at("keys")
   makeKeys(keys, "evm", "--quick", "--genesis", geth.programs.at("genesis.json"))
   return yield* measureLoads({ keys, kind: "evm", source: yield* sourceAt(geth.url) }, names)
@@ -59,9 +62,9 @@ const followBusyL1 = Effect.fnUntraced(function*({ makeBlock, sendToL1 }, { coun
   return blocks.map(({ number }) => Number(number))
 })
 
-const ofOpEvm = Effect.gen(function*() {
+export const ofOpEvm = Effect.fnUntraced(function*(names) {
   const chain = yield* startDrivenChain({ ...alloc, ...costlyAccounts })
-  for (const transaction of transactionsOf(allLoads)) yield* chain.makeBlock([transaction])
+  for (const transaction of transactionsOf(names)) yield* chain.makeBlock([transaction])
   const pairs = yield* Effect.forEach(Object.values(l1Loads), (each) => followBusyL1(chain, each))
   yield* chain.finalize
   const program = yield* opEvmOn(chain)
@@ -72,24 +75,25 @@ const ofOpEvm = Effect.gen(function*() {
       return { ...beyond(name, quiet, busy), gas: 0 }
     })
   )
-  return [...yield* measureLoads(program, allLoads), ...ofL1]
-}).pipe(Effect.scoped)
+  return [...yield* measureLoads(program, names), ...ofL1]
+}, Effect.scoped)
 
-const isModexp = (name) => name.startsWith("modexp")
+/** Osaka has made MODEXP dearer, and has capped a transaction's gas. */
+const differsBeforeOsaka = (name) => name.startsWith("modexp") || name === "deep-stores"
 
-/** The loads of each schedule, by its file in `examples/sp1/programs`. Only MODEXP is cheaper before Osaka. */
+/** The loads of each schedule, by its file in `examples/sp1/programs`. */
 export const measureAllLoads = Effect.gen(function*() {
   say("evm executes each load")
   const evm = yield* ofEvm(allLoads, {})
-  say("evm executes MODEXP before Osaka")
-  const modexp = yield* ofEvm(allLoads.filter(isModexp), { osakaTime: undefined })
+  say("evm executes what differs before Osaka")
+  const earlier = yield* ofEvm(allLoads.filter(differsBeforeOsaka), { osakaTime: undefined })
   say("evm executes each load under Amsterdam")
   const amsterdam = yield* ofEvm(allLoads, { amsterdamTime: 0 }, fullAccounts(65_536))
   say("op-evm executes each load")
   return {
     "evm/schedule.json": evm,
-    "evm/schedule-before-osaka.json": [...evm.filter(({ name }) => !isModexp(name)), ...modexp],
+    "evm/schedule-before-osaka.json": [...evm.filter(({ name }) => !differsBeforeOsaka(name)), ...earlier],
     "evm/schedule-amsterdam.json": amsterdam,
-    "op-evm/schedule.json": yield* ofOpEvm
+    "op-evm/schedule.json": yield* ofOpEvm(allLoads)
   }
 })

@@ -10,7 +10,7 @@ use ethrex_common::types::ChainConfig;
 use evm::block;
 use evm::state::{State, Witness};
 use evm::wide::{self, Block};
-use statement::{Frames, Hash, Result, frames, keccak256};
+use statement::{Frames, Hash, Result, in_frame, keccak256, push_frames};
 use std::collections::{BTreeSet, HashMap};
 
 pub struct Completion {
@@ -25,15 +25,20 @@ pub fn complete(rules: &[u8], witness: &[u8], parts: &[&[u8]]) -> Result<Complet
     let config: ChainConfig = serde_json::from_slice(rules).map_err(|error| error.to_string())?;
     let parts: HashMap<Hash, &[u8]> = parts.iter().map(|part| (keccak256(part), *part)).collect();
     let mut missing = BTreeSet::new();
-    let mut blocks = Vec::new();
+    let mut bytes = Vec::new();
     for frame in Frames(witness).rest()? {
         let (block, mut witness) = block::decode(frame)?;
         missing.extend(fill(&config, &block, &mut witness, &parts));
         let [nodes, codes, headers] = witness;
-        let lists = [nodes, codes, ancestors(&block, &headers)].map(frames);
-        blocks.push([frames([Frames(frame).bytes()?]), frames(lists)].concat());
+        let rlp = Frames(frame).bytes()?;
+        in_frame(&mut bytes, |bytes| {
+            push_frames(bytes, [rlp]);
+            for list in [nodes, codes, ancestors(&block, &headers)] {
+                in_frame(bytes, |bytes| push_frames(bytes, list));
+            }
+        });
     }
-    Ok(Completion { witness: frames(blocks), missing })
+    Ok(Completion { witness: bytes, missing })
 }
 
 /// Leaves out the headers beyond a gap, for which the programs of older key folders refuse a block.

@@ -1,7 +1,7 @@
 //! `lignum-sp1` runs this before each leaf of an EVM chain. `prover/src/dry_run.rs` has the format.
 
 use evm_dry_run::{Completion, complete};
-use statement::{Frames, frames};
+use statement::{Frames, frames, write_frame};
 use std::io::{Read, Write};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -10,10 +10,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let [rules, witness, ref parts @ ..] = Frames(&input).rest()?[..] else {
         return Err("the input has no witness. Only lignum-sp1 runs this program".into());
     };
-    let output = match complete(rules, witness, parts) {
-        Ok(Completion { witness, missing }) => [frames([witness]), frames(missing)].concat(),
-        // The key folder's own program says what is wrong with such an input, or understands it.
-        Err(_) => frames([witness]),
+    let output = &mut std::io::stdout().lock();
+    // The key folder's own program says what is wrong with an undecodable input, or understands it.
+    let Ok(Completion { witness, missing }) = complete(rules, witness, parts) else {
+        return Ok(write_frame(output, witness)?);
     };
-    Ok(std::io::stdout().write_all(&output)?)
+    write_frame(output, &witness)?;
+    Ok(output.write_all(&frames(missing))?)
 }

@@ -4,7 +4,7 @@
 //! Nothing here decides whether a block is valid. The program does that afterwards, in SP1.
 
 use op_evm::{Witness, follow, hash_parts};
-use statement::{Hash, Result, frames};
+use statement::{Hash, Result, push_frames};
 
 /// Returns the witness with the parts that the program uses, and the hashes of those that it lacks.
 /// Fails if the witness cannot be decoded.
@@ -13,7 +13,8 @@ pub fn complete(rules: &[u8], bytes: &[u8], fetched: &[&[u8]]) -> Result<(Vec<u8
     let parts = hash_parts(&[&witness.parts, fetched].concat());
     _ = follow(rules, &witness, &parts);
     // op-geth also sends the states between the batch's blocks, which SP1 would hash in vain.
-    let before_parts = &bytes[..bytes.len() - frames(&witness.parts).len()];
-    let completed = [before_parts, &frames(parts.used())].concat();
+    let length_of_parts: usize = witness.parts.iter().map(|part| 4 + part.len()).sum();
+    let mut completed = bytes[..bytes.len() - length_of_parts].to_vec();
+    push_frames(&mut completed, parts.used());
     Ok((completed, parts.missing().into_iter().collect()))
 }

@@ -1,6 +1,6 @@
 //! `lignum-sp1` runs this before each leaf of an OP Stack chain. `prover/src/dry_run.rs` has the format.
 
-use statement::{Frames, frames};
+use statement::{Frames, frames, write_frame};
 use std::io::{Read, Write};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -12,5 +12,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     // The key folder's own program says what is wrong with a witness that cannot be decoded.
     let (witness, missing) = op_evm_dry_run::complete(rules, witness, parts)
         .unwrap_or_else(|_| (witness.to_vec(), Vec::new()));
-    Ok(std::io::stdout().write_all(&[frames([witness]), frames(missing)].concat())?)
+    let output = &mut std::io::stdout().lock();
+    write_frame(output, &witness)?;
+    Ok(output.write_all(&frames(missing))?)
 }

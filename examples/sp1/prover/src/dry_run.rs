@@ -8,7 +8,7 @@ use crate::messages::{Hex, unhex};
 use crate::read;
 use crate::task::Stop;
 use anyhow::{Context, Error, Result, ensure};
-use statement::{Frames, frames};
+use statement::{Frames, frames, write_frame};
 use std::io::{Seek, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -27,12 +27,15 @@ pub fn check_name(name: &str) -> Result<String> {
 }
 
 /// `parts` is the node's file of what it has fetched. Stops the request if more is missing.
-pub fn complete(name: &str, rules: &[u8], witness: &[u8], parts: &Path) -> Result<Vec<u8>> {
+pub fn complete(name: &str, rules: &[u8], witness: Vec<u8>, parts: &Path) -> Result<Vec<u8>> {
     let lines = String::from_utf8(read(parts)?)?;
     let parts = lines.lines().map(unhex).collect::<Result<Vec<_>>>()?;
     let mut input = tempfile::tempfile()?;
-    input.write_all(&[frames([rules, witness]), frames(parts)].concat())?;
+    [rules, &witness].iter().try_for_each(|part| write_frame(&mut input, part))?;
+    input.write_all(&frames(parts))?;
     input.rewind()?;
+    // The dry run needs the memory.
+    drop(witness);
 
     let program = std::env::current_exe()?.with_file_name(name);
     let run = Command::new(&program).stdin(input).stderr(Stdio::inherit()).output();
@@ -41,8 +44,12 @@ pub fn complete(name: &str, rules: &[u8], witness: &[u8], parts: &Path) -> Resul
     ensure!(run.status.success(), "{name} has ended with {}", run.status);
 
     let mut output = Frames(&run.stdout);
-    let witness = output.bytes().map_err(Error::msg)?;
+    let length = output.bytes().map_err(Error::msg)?.len();
     let hashes = std::iter::from_fn(|| output.array().ok().map(|hash| Hex::<32>(hash).to_string()));
     let missing: Vec<_> = hashes.take(MOST_HASHES).collect();
-    if missing.is_empty() { Ok(witness.to_vec()) } else { Err(Stop::Missing(missing).into()) }
+    ensure!(missing.is_empty(), Stop::Missing(missing));
+    let mut witness = run.stdout;
+    witness.truncate(4 + length);
+    witness.drain(..4);
+    Ok(witness)
 }

@@ -7,6 +7,7 @@ mod genesis;
 mod gpu;
 mod key_folder;
 mod make_keys;
+mod memory;
 mod messages;
 mod op_evm;
 mod processes;

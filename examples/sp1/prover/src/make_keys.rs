@@ -62,6 +62,16 @@ pub struct Options {
     quick: bool,
 }
 
+/// The most gas in a batch. Calls of large contracts fill its witness file to nearly 4 GiB, which is
+/// the nodes' default limit. `evm` has Amsterdam's value under every fork, because a rollup's sizes
+/// outlive its key folder.
+const MAX_GAS_OF_EVM: u64 = 95_000_000;
+const MAX_GAS_OF_OP_EVM: u64 = 200_000_000;
+
+/// The most batches in an update. Nodes cannot split a merged proof, so the update must fit one
+/// transaction even if the vault records a debt for each batch.
+const MAX_BATCHES: u64 = 128;
+
 pub fn make(options: &Options) -> Result<()> {
     let folder = &options.folder;
     ensure!(!folder.exists(), "{} exists. Name a new folder", folder.display());
@@ -119,7 +129,7 @@ pub fn make(options: &Options) -> Result<()> {
     let verifier = options.sp1_verifier.zip(circuit);
     let files = [
         ("sp1.json", serde_json::to_string_pretty(&settings)?),
-        ("manifest.json", format!("{:#}", manifest(&program, options.quick, development))),
+        ("manifest.json", format!("{:#}", manifest(&program, options, development))),
         ("RollupVerifier.sol", contract(&program, verifier, options.sp1_code_hash, development)),
         ("Sp1WorkVerifier.sol", include_str!("../../contracts/Sp1WorkVerifier.sol").into()),
     ];
@@ -189,7 +199,8 @@ fn add_program(draft: &Path, name: &str, file: &Path) -> Result<(statement::Prog
 }
 
 /// The limits of time and memory were measured with small blocks on two cores.
-fn manifest(program: &Program, quick: bool, development: bool) -> Value {
+fn manifest(program: &Program, options: &Options, development: bool) -> Value {
+    let quick = options.quick;
     let mut manifest = json!({
         "system": if quick { "sp1-stand-in" } else { "sp1" },
         "command": ["lignum-sp1", "serve"],
@@ -198,10 +209,16 @@ fn manifest(program: &Program, quick: bool, development: bool) -> Value {
         "verifier": "RollupVerifier.sol",
         "verifyingKeys": Hex(program.verifying_keys()),
         "developmentOnly": development,
-        "maxBlocks": 64,
+        "maxBlocks": MAX_BATCHES,
         "maxHeaders": 256,
         "timeouts": { "silence": "2 minutes", "encode": "3 hours" },
     });
+    if options.genesis.is_some() {
+        let is_op_evm = options.op_node_config.is_some();
+        manifest["maxBlockGas"] = json!(if is_op_evm { MAX_GAS_OF_OP_EVM } else { MAX_GAS_OF_EVM });
+        // The costliest known batch takes about 90 minutes at the speed that lignum assumes.
+        manifest["timeouts"]["prove"] = json!("2 hours");
+    }
     if !quick {
         manifest["maxProofBytes"] = json!(1_500_000);
         manifest["durations"] =

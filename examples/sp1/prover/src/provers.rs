@@ -10,7 +10,6 @@ use crate::step::Step;
 use crate::task::Task;
 use anyhow::{Result, bail, ensure};
 use serde::Serialize;
-use sp1_core_machine::io::SP1Stdin;
 use sp1_verifier::ProofFromNetwork;
 use statement::{Address, Hash, ProgramKey, sha256};
 
@@ -152,7 +151,6 @@ impl Prover for Cpu {
 /// A proof that an engine is to make.
 pub struct Wanted<'a> {
     pub executed: Executed<'a>,
-    pub stdin: SP1Stdin,
     pub for_l1: bool,
     /// Absent in the quick mode.
     verifier: Option<&'a Verifier>,
@@ -195,8 +193,7 @@ impl Delegated {
             // The quick mode's inner proofs are no proofs of SP1.
             executed.run.inner.clear();
         }
-        let stdin = sp1::stdin(&executed.run)?;
-        self.engine.prove(&Wanted { executed, stdin, for_l1, verifier }, task)
+        self.engine.prove(&Wanted { executed, for_l1, verifier }, task)
     }
 }
 

@@ -1,15 +1,18 @@
 //! Turns each request of the node into a run of the program.
 
 use crate::key_folder::KeyFolder;
+use crate::memory::{in_turn, spill};
 use crate::messages::{JsonHeader, Part, Request, Witness, unhex};
 use crate::provers::{self, Executed, Prover};
 use crate::sp1::{Execution, Inner, Run};
 use crate::step::Step;
 use crate::task::{Task, invalid};
-use crate::{dry_run, evm, read, write};
+use crate::{dry_run, read, write};
 use anyhow::{Context, Result};
-use statement::{Address, Claim, Frames, Header, Input, Mode, frames, surcharge};
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use bytes::Bytes;
+use statement::{Address, Claim, Frames, Header, Input, Mode, check_frame, frames, surcharge};
+use std::fs::File;
+use std::path::Path;
 
 /// Returns the word of the answer.
 pub fn answer(
@@ -28,14 +31,14 @@ pub fn answer(
         }
         Request::Merge { statement, left, right, merger, output } => {
             let mode = Mode::Merge { left: left.statement.claim(), right: right.statement.claim() };
-            let run = work.run(merger.0, mode, vec![work.inner(left)?, work.inner(right)?]);
+            let run = work.run(merger.0, mode, vec![work.inner(left)?, work.inner(right)?])?;
             write(output, work.compress(run, merger.0, statement.claim())?)?;
         }
         Request::Encode { submitter, parts, ancestry, output } => {
             let [part] = &parts[..] else { return Err(invalid("an update has one merged proof")) };
             let ancestry = ancestry.iter().map(header).collect::<Result<_>>()?;
             let mode = Mode::Settle { claim: part.statement.claim(), ancestry };
-            let run = work.run(submitter.0, mode, vec![work.inner(part)?]);
+            let run = work.run(submitter.0, mode, vec![work.inner(part)?])?;
             let executed = work.execute(run, &keys.verifying_key, Some(submitter.0))?;
             write(output, prover.for_l1(executed, task)?)?;
         }
@@ -57,9 +60,10 @@ struct Work<'a> {
 }
 
 impl Work<'_> {
-    fn run(&self, account: Address, mode: Mode, inner: Vec<Inner>) -> Run {
-        let input = Input { program: self.keys.program, account, mode }.encode();
-        Run { elf: self.keys.elf.clone(), input, inner }
+    fn run(&self, account: Address, mode: Mode, inner: Vec<Inner>) -> Result<Run> {
+        let input = Input { program: self.keys.program, account, mode };
+        let input = in_turn(self.task, || spill(input.encode()))?;
+        Ok(Run { elf: self.keys.elf.clone().into(), input, inner })
     }
 
     fn inner(&self, part: &Part) -> Result<Inner> {
@@ -71,30 +75,36 @@ impl Work<'_> {
 
     fn leaf(&self, witness: &Witness, prover: Address) -> Result<Run> {
         let (parent, header) = (header(&witness.parent)?, header(&witness.header)?);
+        let bytes = in_turn(self.task, || spill(self.complete(witness)?))?;
+        let (witness, inner) = self.prove_range(bytes)?;
+        let mode = Mode::Leaf { rules: &self.keys.rules, parent, header, witness: &witness };
+        self.run(prover, mode, inner)
+    }
+
+    fn complete(&self, witness: &Witness) -> Result<Vec<u8>> {
         let mut bytes = witness_bytes(witness)?;
+        check_frame(bytes.len()).map_err(invalid)?;
         if let (Some(program), Some(parts)) = (&self.keys.dry_run, &witness.parts) {
             self.task.enter("completing the witness");
             let (rules, _) = surcharge::split(&self.keys.rules);
-            bytes = dry_run::complete(program, rules, &bytes, parts)?;
+            bytes = dry_run::complete(program, rules, bytes, parts)?;
         }
-        let (witness, inner) = self.prove_range(bytes)?;
-        let mode = Mode::Leaf { rules: &self.keys.rules, parent, header, witness: &witness };
-        Ok(self.run(prover, mode, inner))
+        Ok(bytes)
     }
 
     /// If the rollup has a range program, the witness's first frame is that program's input. The
     /// leaf gets the public values in its place. The range proof names no prover, so it stays
     /// with the operator: a rival could put a leaf of its own around it, and be paid.
-    fn prove_range(&self, witness: Vec<u8>) -> Result<(Vec<u8>, Vec<Inner>)> {
+    fn prove_range(&self, witness: Bytes) -> Result<(Bytes, Vec<Inner>)> {
         let Some(range) = &self.keys.range else { return Ok((witness, vec![])) };
         let mut rest = Frames(&witness);
-        let input = rest.bytes().map_err(invalid)?.to_vec();
-        let run = Run { elf: range.elf.clone(), input, inner: vec![] };
+        let input = witness.slice_ref(rest.bytes().map_err(invalid)?);
+        let run = Run { elf: range.elf.clone().into(), input, inner: vec![] };
         let executed = self.execute(run, &range.verifying_key, None)?;
         let outputs = executed.execution.public_values.clone();
         let proof = self.prover.compress(executed, self.task)?;
         let inner = Inner { proof, verifying_key: range.verifying_key.clone() };
-        Ok(([&frames([outputs]), rest.0].concat(), vec![inner]))
+        Ok(([&frames([outputs]), rest.0].concat().into(), vec![inner]))
     }
 
     /// SP1 would spend its half hour on a run that panics, too. An execution finds that in seconds.
@@ -104,7 +114,7 @@ impl Work<'_> {
         verifying_key: &'a [u8],
         account: Option<Address>,
     ) -> Result<Executed<'a>> {
-        let bare = Run { elf: run.elf.clone(), input: run.input.clone(), inner: vec![] };
+        let bare = Run { inner: vec![], ..run.clone() };
         let step = if self.prover.offer().needs_gas { Step::Measure } else { Step::Execute };
         let execution = in_turn(self.task, || self.outcome_of(&step(bare)))?;
         Ok(Executed { run, execution, verifying_key, account })
@@ -124,31 +134,27 @@ impl Work<'_> {
     }
 }
 
-/// Lets one execution run for each four cores. A service may have dozens of requests open, and
-/// their executions would not fit into the memory together.
-fn in_turn<T>(task: &Task, execute: impl FnOnce() -> Result<T>) -> Result<T> {
-    static RUNNING: AtomicUsize = AtomicUsize::new(0);
-    let most = std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(4));
-    let one_more = |count| (count < most).then_some(count + 1);
-    task.wait_for(|| RUNNING.fetch_update(Relaxed, Relaxed, one_more).ok())?;
-    let result = execute();
-    RUNNING.fetch_sub(1, Relaxed);
-    result
-}
-
 fn header(json: &JsonHeader) -> Result<Header> {
     json.parse().map_err(invalid)
 }
 
 /// What the range function gets: the block's file, or else its `data`, which must be hexadecimal.
 fn witness_bytes(Witness { data, file, .. }: &Witness) -> Result<Vec<u8>> {
-    let converted = match file {
-        Some(file) if data["source"] == "evm" => {
-            evm::witness(&read(file)?).context("the file is no witness of the source evm")
-        }
-        Some(file) => Ok(read(file)?),
+    match file {
+        Some(file) if data["source"] == "evm" => convert(file),
+        Some(file) => read(file),
         None => unhex(data.as_str().unwrap_or_default())
-            .context("the block has no witness file, and its `data` is no string of bytes"),
-    };
-    converted.map_err(invalid)
+            .context("the block has no witness file, and its `data` is no string of bytes")
+            .map_err(invalid),
+    }
+}
+
+/// A file that this host cannot read may still be valid.
+fn convert(path: &Path) -> Result<Vec<u8>> {
+    let unreadable = || format!("cannot read {}", path.display());
+    let converted = evm_witness::convert(&mut File::open(path).with_context(unreadable)?);
+    converted.map_err(|error| match error.is::<std::io::Error>() {
+        true => error.context(unreadable()),
+        false => invalid(error),
+    })
 }

@@ -32,8 +32,8 @@ struct Costliest {
 }
 
 impl Schedule {
-    /// MODEXP takes far less gas before Osaka, so it needs a higher rate there. Amsterdam allows
-    /// larger contracts, which make its costliest block costlier.
+    /// MODEXP takes far less gas before Osaka, so it needs a higher rate there. Amsterdam has
+    /// its own measurements.
     pub fn measured_for(genesis: &Value) -> Result<Self> {
         let config = &genesis["config"];
         Self::parse(match (config.get("optimism"), config["osakaTime"].as_u64()) {

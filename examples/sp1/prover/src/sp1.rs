@@ -2,10 +2,12 @@
 
 use crate::step::Step;
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use bytes::Bytes;
 use engine::{CpuProver, Wrapped};
 use serde::{Deserialize, Serialize};
 use slop_algebra::AbstractField;
-use sp1_core_executor::SP1Context;
+use sp1_core_executor::{OutputConsumers, Program, SP1Context, SP1CoreOpts};
+use sp1_core_executor_runner::MinimalExecutorRunner;
 use sp1_core_machine::io::SP1Stdin;
 use sp1_hypercube::{HashableKey, SP1VerifyingKey};
 use sp1_primitives::SP1Field;
@@ -14,20 +16,21 @@ use sp1_recursion_gnark_ffi::{GnarkWitness, Groth16Bn254Prover};
 use sp1_verifier::compressed::SP1CompressedVerifier;
 use sp1_verifier::{GROTH16_VK_BYTES, Groth16Bn254Proof, Groth16Verifier, SP1Proof};
 use statement::ProgramKey;
-use std::io::Read;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use tokio::sync::watch;
 use tracing_subscriber::filter::{LevelFilter, filter_fn};
 use tracing_subscriber::{Layer, layer, prelude::*};
 
 /// A program with its input, and the proofs that it verifies, in the order of its calls.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Run {
-    pub elf: Vec<u8>,
-    pub input: Vec<u8>,
+    pub elf: Bytes,
+    /// It can have gigabytes, so clones share it.
+    pub input: Bytes,
     pub inner: Vec<Inner>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Inner {
     pub proof: Vec<u8>,
     pub verifying_key: Vec<u8>,
@@ -81,12 +84,14 @@ pub const PHASE_MARK: &str = "lignum-sp1: a phase has ended";
 
 /// Reads a step from standard input, and returns its result.
 pub fn do_step() -> Result<Vec<u8>> {
-    let mut request = Vec::new();
-    std::io::stdin().read_to_end(&mut request)?;
+    let step = bincode::deserialize_from(std::io::stdin().lock())?;
     report_phases();
-    Ok(match bincode::deserialize(&request)? {
-        Step::Execute(run) | Step::Measure(run) => bincode::serialize(&execute(&run)?)?,
-        Step::Compress(run) => bincode::serialize(&start(4)?.compress(&run.elf, stdin(&run)?)?)?,
+    Ok(match step {
+        Step::Execute(run) => bincode::serialize(&execute(run)?)?,
+        Step::Measure(run) => bincode::serialize(&measure(run)?)?,
+        Step::Compress(run) => {
+            bincode::serialize(&start(4)?.compress(&run.elf.clone(), stdin(run)?)?)?
+        }
         Step::Wrap(proof) => bincode::serialize(&start(1)?.wrap(&bincode::deserialize(&proof)?)?)?,
         Step::Groth16 { wrapped, circuit, .. } => {
             let wrapped: Wrapped = bincode::deserialize(&wrapped)?;
@@ -104,8 +109,10 @@ fn start(arity: usize) -> Result<CpuProver> {
     })
 }
 
-pub fn stdin(run: &Run) -> Result<SP1Stdin> {
-    let mut stdin = SP1Stdin::from(&run.input);
+/// Copies the input only if it is shared, or on disk.
+pub fn stdin(run: Run) -> Result<SP1Stdin> {
+    let mut stdin = SP1Stdin::new();
+    stdin.write_vec(run.input.into());
     for Inner { proof, verifying_key } in &run.inner {
         let SP1Proof::Compressed(proof) = bincode::deserialize(proof)? else {
             bail!("an inner proof is not compressed")
@@ -115,19 +122,41 @@ pub fn stdin(run: &Run) -> Result<SP1Stdin> {
     Ok(stdin)
 }
 
-/// The inner error is the message with which the program panicked.
-fn execute(run: &Run) -> Result<Result<Execution, String>> {
-    let (sender, stderr) = tokio::sync::watch::channel(String::new());
+/// The error is the message with which the program panicked.
+type Outcome = Result<Execution, String>;
+
+/// SP1's usual execution replays the whole trace to count gas. Without that, it tells no exit code.
+fn execute(Run { elf, input, .. }: Run) -> Result<Outcome> {
+    let program = Program::from(&elf).map_err(|error| anyhow!("SP1 cannot load it: {error}"))?;
+    let memory_limit = SP1CoreOpts::default().memory_limit;
+    let mut runner = MinimalExecutorRunner::new(program.into(), false, None, memory_limit, 0);
+    let (sender, stderr) = watch::channel(String::new());
+    runner.set_output_consumers(OutputConsumers { stdout: None, stderr: Some(sender) });
+    runner.with_input(&input);
+    drop(input);
+    runner.try_execute_chunk()?;
+    if runner.exit_code() != 0 {
+        return Ok(Err(refusal(&stderr.borrow())));
+    }
+    let (cycles, public_values) = (runner.global_clk(), runner.into_public_values_stream());
+    Ok(Ok(Execution { public_values, cycles, prover_gas: None }))
+}
+
+fn measure(run: Run) -> Result<Outcome> {
+    let (sender, stderr) = watch::channel(String::new());
     let context = SP1Context::builder().stderr_channel(sender).build();
-    let (public_values, report) = engine::execute(&run.elf, stdin(run)?, context)?;
+    let (public_values, report) = engine::execute(&run.elf.clone(), stdin(run)?, context)?;
     if report.exit_code != 0 {
-        let stderr = stderr.borrow();
-        let is_message = |line: &&str| !line.contains("panicked at") && !line.starts_with("note:");
-        let message = stderr.lines().filter(is_message).collect::<Vec<_>>().join(" ");
-        return Ok(Err(format!("the program refuses it: {}", message.trim())));
+        return Ok(Err(refusal(&stderr.borrow())));
     }
     let (cycles, prover_gas) = (report.total_instruction_count(), report.gas());
     Ok(Ok(Execution { public_values, cycles, prover_gas }))
+}
+
+fn refusal(stderr: &str) -> String {
+    let is_message = |line: &&str| !line.contains("panicked at") && !line.starts_with("note:");
+    let message = stderr.lines().filter(is_message).collect::<Vec<_>>().join(" ");
+    format!("the program refuses it: {}", message.trim())
 }
 
 /// SP1's verifier on L1 wants four bytes of its own hash before the proof.

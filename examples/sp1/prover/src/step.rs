@@ -10,7 +10,7 @@ use crate::task::{Stop, Task};
 use crate::{read, write};
 use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader, BufWriter};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 
 #[derive(Serialize, Deserialize)]
 pub enum Step {
+    /// Executes without a trace, which is many times as fast as `Measure`.
     Execute(Run),
     Compress(Run),
     /// Turns a compressed proof into one over BN254.
@@ -74,10 +75,10 @@ impl Step {
     /// restart. Its result and its cost stay in that folder.
     pub fn run(&self, task: &Task) -> Result<Vec<u8>> {
         task.enter(self.name());
-        let request = bincode::serialize(self)?;
         let is_proof = !matches!(self, Self::Execute(_) | Self::Measure(_));
         let cache = std::env::var_os("SP1_CACHE").filter(|_| is_proof).map(PathBuf::from);
-        let cached = cache.as_ref().map(|it| it.join(hex::encode(statement::sha256(&request))));
+        let name = || bincode::serialize(self).map(|it| hex::encode(statement::sha256(&it)));
+        let cached = cache.as_ref().map(|it| name().map(|name| it.join(name))).transpose()?;
         if let Some(file) = cached.as_ref().filter(|file| file.exists()) {
             return read(file);
         }
@@ -85,7 +86,7 @@ impl Step {
         let output = std::fs::create_dir_all(&folder)
             .and_then(|()| tempfile::NamedTempFile::new_in(&folder))
             .with_context(|| format!("cannot write into {}", folder.display()))?;
-        let cost = serde_json::to_string(&self.in_child(&request, output.path(), task)?)?;
+        let cost = serde_json::to_string(&self.in_child(output.path(), task)?)?;
         let result = read(output.path())?;
         if is_proof {
             eprintln!("{cost}");
@@ -97,7 +98,7 @@ impl Step {
         Ok(result)
     }
 
-    fn in_child(&self, request: &[u8], output: &Path, task: &Task) -> Result<Cost> {
+    fn in_child(&self, output: &Path, task: &Task) -> Result<Cost> {
         let started = Instant::now();
         let settings = if matches!(self, Self::Measure(_)) { &[][..] } else { &ENVIRONMENT };
         // This path still leads to the running binary after an update has replaced its file.
@@ -108,10 +109,10 @@ impl Step {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;
-        let (mut stdin, stdout) = (child.stdin.take().unwrap(), child.stdout.take().unwrap());
+        let (stdin, stdout) = (child.stdin.take().unwrap(), child.stdout.take().unwrap());
         let (status, usage) = std::thread::scope(|threads| {
             // A child that ends early breaks the pipe, and its exit status says why.
-            threads.spawn(move || stdin.write_all(request).ok());
+            threads.spawn(move || bincode::serialize_into(BufWriter::new(stdin), self).ok());
             threads.spawn(|| {
                 for line in BufReader::new(stdout).lines().map_while(Result::ok) {
                     if line == PHASE_MARK { task.finish_phase() } else { eprintln!("{line}") }

@@ -4,6 +4,7 @@
 //! witness of megabytes instead of copying it.
 
 use crate::{Address, Claim, Hash, Header, Program, ProgramKey, Result, ensure};
+use std::io;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Input<'a> {
@@ -35,17 +36,19 @@ pub enum Mode<'a> {
 impl<'a> Input<'a> {
     pub fn encode(&self) -> Vec<u8> {
         let claim = |claim: &Claim| frames([claim.from, claim.to, claim.work]);
-        let (tag, body) = match &self.mode {
-            Mode::Leaf { rules, parent, header, witness } => {
-                (0, frames([*rules, &parent.encode(), &header.encode(), witness]))
-            }
-            Mode::Merge { left, right } => (1, [claim(left), claim(right)].concat()),
-            Mode::Settle { claim: settled, ancestry } => {
-                (2, [claim(settled), frames(ancestry.iter().map(Header::encode))].concat())
-            }
-        };
         let Program { key, rules } = &self.program;
-        [frames([&key.0[..], rules, &self.account, &[tag]]), body].concat()
+        let head = |tag| frames([&key.0[..], rules, &self.account, &[tag]]);
+        match &self.mode {
+            Mode::Leaf { rules, parent, header, witness } => {
+                let mut bytes = head(0);
+                push_frames(&mut bytes, [*rules, &parent.encode(), &header.encode(), witness]);
+                bytes
+            }
+            Mode::Merge { left, right } => [head(1), claim(left), claim(right)].concat(),
+            Mode::Settle { claim: settled, ancestry } => {
+                [head(2), claim(settled), frames(ancestry.iter().map(Header::encode))].concat()
+            }
+        }
     }
 
     pub fn decode(bytes: &'a [u8]) -> Result<Self> {
@@ -74,12 +77,39 @@ impl<'a> Input<'a> {
 /// Writes each part after its length, which has four bytes in little-endian order.
 pub fn frames(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Vec<u8> {
     let mut bytes = Vec::new();
-    for part in parts {
-        let length = u32::try_from(part.as_ref().len()).expect("a frame is below 4 GiB");
-        bytes.extend_from_slice(&length.to_le_bytes());
-        bytes.extend_from_slice(part.as_ref());
-    }
+    push_frames(&mut bytes, parts);
     bytes
+}
+
+pub fn push_frames(bytes: &mut Vec<u8>, parts: impl IntoIterator<Item = impl AsRef<[u8]>>) {
+    for part in parts {
+        in_frame(bytes, |bytes| bytes.extend_from_slice(part.as_ref()));
+    }
+}
+
+/// Appends one frame with what `write` appends, so that nested frames need no copy.
+pub fn in_frame(bytes: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
+    bytes.extend_from_slice(&[0; 4]);
+    let start = bytes.len();
+    write(bytes);
+    let length = u32::try_from(bytes.len() - start).expect("a frame is below 4 GiB");
+    bytes[start - 4..start].copy_from_slice(&length.to_le_bytes());
+}
+
+pub fn write_frame(to: &mut impl io::Write, part: &[u8]) -> io::Result<()> {
+    check_frame(part.len()).map_err(io::Error::other)?;
+    to.write_all(&(part.len() as u32).to_le_bytes())?;
+    to.write_all(part)
+}
+
+/// A leaf's witness is one frame, and writing a longer one would panic.
+pub fn check_frame(length: usize) -> Result<()> {
+    ensure!(
+        u32::try_from(length).is_ok(),
+        "the witness has 4 GiB or more, which the program cannot read. The rollup's team must \
+         follow \"A batch is too large\" in docs/rollup/recovery.md"
+    );
+    Ok(())
 }
 
 /// Reads what [`frames`] wrote.

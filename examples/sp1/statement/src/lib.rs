@@ -13,7 +13,7 @@ pub mod surcharge;
 
 pub use claim::{Claim, Program, ProgramKey, leaf_work, merge_work, sha256};
 pub use header::Header;
-pub use input::{Frames, Input, Mode, frames};
+pub use input::{Frames, Input, Mode, check_frame, frames, in_frame, push_frames, write_frame};
 pub use modes::{Block, Outcome, Range, Vm, run};
 
 pub type Hash = [u8; 32];

@@ -48,7 +48,7 @@ fn judge(request: Request) -> Result<Value> {
         let genesis = genesis::parse(request.genesis.as_bytes())?;
         return Ok(json!({ "warnings": genesis::warnings(&genesis) }));
     };
-    let witness = json::witness(batch.witness.as_bytes())?;
+    let witness = evm_witness::convert(&mut batch.witness.as_bytes())?;
     let parts = batch.parts.iter().map(|part| unhex(part)).collect::<Result<Vec<_>>>()?;
     let parts: Vec<_> = parts.iter().map(Vec::as_slice).collect();
     let completion = evm_dry_run::complete(&rules, &witness, &parts).map_err(Error::msg)?;

@@ -14,11 +14,11 @@ mod server;
 use crate::key_folder::KeyFolder;
 use crate::messages::Memory;
 use crate::provers::{Engine, Offer, Wanted, variable};
+use crate::sp1::Run;
 use crate::task::{TICK, Task, now};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use health::Health;
 use server::{Launch, Server};
-use sp1_core_machine::io::SP1Stdin;
 use sp1_verifier::ProofFromNetwork;
 use statement::{Hash, sha256};
 use std::collections::{BTreeMap, VecDeque};
@@ -38,7 +38,7 @@ const GROTH16_MEMORY: u64 = 17_500;
 /// A proof for the next free card. It is abandoned when its request drops it.
 struct Ticket {
     program: Hash,
-    stdin: SP1Stdin,
+    run: Run,
     for_l1: bool,
     deadline: u64,
     is_taken: AtomicBool,
@@ -113,7 +113,7 @@ impl Engine for Cards {
         }
         let ticket = Arc::new(Ticket {
             program: sha256(&wanted.executed.run.elf),
-            stdin: wanted.stdin.clone(),
+            run: wanted.executed.run.clone(),
             for_l1: wanted.for_l1,
             deadline: task.terms.deadline.unwrap_or(u64::MAX),
             is_taken: AtomicBool::new(false),
@@ -213,7 +213,7 @@ impl Card {
             };
             ticket.is_taken.store(true, Relaxed);
             let mut abandoned = None;
-            let made = server.prove(&ticket.program, &ticket.stdin, ticket.for_l1, &mut || {
+            let made = server.prove(&ticket.program, &ticket.run, ticket.for_l1, &mut || {
                 // Only a restart ends a proof. So the card waits for as long as a restart takes.
                 if Arc::strong_count(&ticket) == 1 {
                     let since: &Instant = abandoned.get_or_insert_with(Instant::now);

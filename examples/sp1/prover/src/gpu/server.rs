@@ -4,11 +4,11 @@
 use crate::key_folder::KeyFolder;
 use crate::processes::{Runs, abandon, cpu_ticks};
 use crate::provers::variable;
+use crate::sp1::{self, Run};
 use crate::task::TICK;
 use crate::{circuit, write};
 use anyhow::{Context, Result, bail, ensure};
 use sp1_core_executor::SP1Context;
-use sp1_core_machine::io::SP1Stdin;
 use sp1_cuda::api::{Request, Response};
 use sp1_primitives::SP1_CRATE_VERSION;
 use sp1_prover_types::SerializableRiscvMachine;
@@ -192,7 +192,7 @@ impl Server {
         let mut server = Self { process, stream, keys: HashMap::new() };
         for elf in &launch.elves {
             let setup = Request::Setup { elf: elf.clone(), machine: SerializableRiscvMachine };
-            let response = server.ask(&setup, &mut || {
+            let response = server.ask(setup, &mut || {
                 ensure!(began.elapsed() < SETUP_WITHIN, "its server is not ready after 10 minutes");
                 watch()
             })?;
@@ -209,30 +209,32 @@ impl Server {
     pub fn prove(
         &mut self,
         program: &Hash,
-        stdin: &SP1Stdin,
+        run: &Run,
         for_l1: bool,
         watch: Watch,
     ) -> Result<ProofFromNetwork> {
         let request = Request::ProveWithMode {
             mode: if for_l1 { ProofMode::Groth16 } else { ProofMode::Compressed },
             key: self.keys[program],
-            stdin: stdin.clone(),
+            stdin: sp1::stdin(run.clone())?,
             proof_nonce: SP1Context::default().proof_nonce,
         };
-        match self.ask(&request, watch)? {
+        match self.ask(request, watch)? {
             Response::Proof { proof } => Ok(proof),
             _ => bail!("its server has answered without a proof"),
         }
     }
 
     /// Each message is its length in four bytes, and then its bincode.
-    fn ask(&mut self, request: &Request, watch: Watch) -> Result<Response> {
+    fn ask(&mut self, request: Request, watch: Watch) -> Result<Response> {
+        let body = bincode::serialize(&request)?;
+        drop(request);
+        let length = u32::try_from(body.len()).context("the input has more than 4 GiB")?;
         self.process.activity.1 = Instant::now();
         self.process.runs = Runs::default();
-        let body = bincode::serialize(request)?;
-        let length = u32::try_from(body.len()).context("the input has more than 4 GiB")?;
-        let frame = [&length.to_le_bytes()[..], &body].concat();
-        self.transfer(frame.len(), watch, |stream, at| stream.write(&frame[at..]))?;
+        for bytes in [length.to_le_bytes().to_vec(), body] {
+            self.transfer(bytes.len(), watch, |stream, at| stream.write(&bytes[at..]))?;
+        }
 
         let mut length = [0; 4];
         self.transfer(4, watch, |stream, at| stream.read(&mut length[at..]))?;

@@ -6,6 +6,7 @@
 //! have a part of their fields.
 
 use super::settings::Settings;
+use crate::memory::{in_turn, spill};
 use crate::task::{Stop, TICK, Task, unavailable};
 use alloy_primitives::U256;
 use anyhow::{Context, Result, ensure};
@@ -27,6 +28,8 @@ use tonic::{Code, Status};
 const CALL_WITHIN: Duration = Duration::from_secs(40);
 
 const TRANSFER_WITHIN: Duration = Duration::from_secs(300);
+/// In bytes a second. The largest witness has gigabytes, and so gets more time.
+const SLOWEST_UPLOAD: u64 = 1_000_000;
 
 /// A compressed proof has 1.3 MB.
 const LARGEST_PROOF: usize = 64 << 20;
@@ -134,7 +137,7 @@ impl Api {
             Ok(_) => {}
             Err(status) if status.code() == Code::NotFound => {
                 let body = pb::CreateProgramRequestBody {
-                    program_uri: self.upload(task, ArtifactType::Program, &elf)?,
+                    program_uri: self.upload(task, ArtifactType::Program, || Ok(elf))?,
                     nonce: self.nonce(task, self.signer.address().as_slice())?,
                     vk_hash: vk_hash.clone(),
                     vk: verifying_key.to_vec(),
@@ -152,7 +155,16 @@ impl Api {
     }
 
     /// Returns the service's name for the file.
-    pub fn upload(&self, task: &Task, kind: ArtifactType, item: &impl Serialize) -> Result<String> {
+    pub fn upload<T: Serialize>(
+        &self,
+        task: &Task,
+        kind: ArtifactType,
+        item: impl FnOnce() -> Result<T>,
+    ) -> Result<String> {
+        let bytes = in_turn(task, || {
+            let encoded = bincode::serialize(&item()?)?;
+            spill(zstd::encode_all(&encoded[..], 3)?)
+        })?;
         let mut signature = self.sign(b"create_artifact")?;
         // The SDK adds 27 to a recovery id that has it already. Succinct's servers accept that, but
         // a cluster's gateway would recover another account.
@@ -162,10 +174,9 @@ impl Api {
         let asked = CreateArtifactRequest { signature, artifact_type: kind.into() };
         let mut store = ArtifactStoreClient::new(self.channel.clone());
         let artifact = self.call(task, "take a file", store.create_artifact(asked))?;
-        let bytes = zstd::encode_all(&bincode::serialize(item)?[..], 3)?;
+        let limit = TRANSFER_WITHIN + Duration::from_secs(bytes.len() as u64 / SLOWEST_UPLOAD);
         let put = self.http.put(artifact.artifact_presigned_url).body(bytes);
-        let sent =
-            self.wait(task, TRANSFER_WITHIN, async { put.send().await?.error_for_status() })?;
+        let sent = self.wait(task, limit, async { put.send().await?.error_for_status() })?;
         sent.map_err(|error| transfer_failure("take a file", error))?;
         Ok(artifact.artifact_uri)
     }

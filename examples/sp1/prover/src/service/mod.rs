@@ -19,6 +19,7 @@ pub use settings::{CLUSTER_URL, NETWORK_URL};
 use crate::key_folder::KeyFolder;
 use crate::messages::{Hex, Memory, Start};
 use crate::provers::{Engine, Offer, Wanted};
+use crate::sp1;
 use crate::task::{Task, now, unavailable};
 use anyhow::{Context, Result, anyhow, ensure};
 use api::{Api, failure, is_refusal, number};
@@ -177,7 +178,7 @@ impl Purchase<'_> {
     /// Signs a new order, has the node store it, and sends it.
     fn place(&mut self) -> Result<Order> {
         let (Service { api, settings, .. }, task) = (self.service, self.task);
-        let Wanted { executed, stdin, .. } = self.wanted;
+        let Wanted { executed, .. } = self.wanted;
         task.enter("ordering the proof");
         let (mut body, most) = self.draft()?;
         let balance = api.balance(task)?;
@@ -188,7 +189,8 @@ impl Purchase<'_> {
                  {needs}. Deposit more"
             )));
         }
-        body.stdin_uri = api.upload(task, ArtifactType::Stdin, stdin)?;
+        body.stdin_uri =
+            api.upload(task, ArtifactType::Stdin, || sp1::stdin(executed.run.clone()))?;
 
         let _nonce = self.service.lock_nonce(task)?;
         body.vk_hash = api.register(task, executed.verifying_key, &executed.run.elf)?;
