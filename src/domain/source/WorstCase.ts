@@ -18,8 +18,8 @@ const Multiple = Schema.Finite.annotate({ typedAs: "factor" }).check(Schema.isGr
 export const Costliest = Schema.Struct({ gas: Multiple, proverGas: Multiple })
 export type Costliest = typeof Costliest.Type
 
-/** For a key folder that does not say. `examples/sp1` has measured 34 to 39. */
-export const assumedCostliestGas = 40
+/** For a key folder that does not say. `examples/sp1` has measured 39 to 54. */
+export const assumedCostliestGas = 55
 
 export interface WorstProof {
   readonly time: number

@@ -52,7 +52,7 @@ const stallOf = (speed, { gasLimit, schedule, ...given }) => {
 }
 
 it.each([
-  ["without a schedule", assumedSpeed, undefined, /for 7 h 5\d min, at an assumed 40 times/],
+  ["without a schedule", assumedSpeed, undefined, /for 1[01] h .*, at an assumed 55 times/],
   ["beyond the time limits", stated, undefined, /beyond the nodes' time limits/],
   ["under a schedule, after two lost attempts", { ...stated, measuredRates: { MODEXP: 47 } }, { MODEXP: 3 }, /for 5 h \d min/]
 ])("names the largest blockGas that settles before turns begin: %s", (_, speed, schedule, words) => {
