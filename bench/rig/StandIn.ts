@@ -1,6 +1,6 @@
 /**
  * The key folder of the STAND-IN prover in `stand-in/`, and its log. Its proofs are hashes that anyone can
- * make, so its verifiers deploy on development chains only.
+ * make, so its verifiers deploy only on development chains, Sepolia and Hoodi.
  */
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"

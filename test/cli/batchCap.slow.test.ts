@@ -41,6 +41,10 @@ it.live("all three compare the L2's gas limit with the cap, and a deployed rollu
     expect(yield* run(`check source ${config}`)).toContain("✓ gas limit: a block of 95 million gas fits a batch")
 
     const rollup = JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8"))
+    const traffic = { blockTime: "2 seconds", gas: 1_000, gasLimit: 150_000_000 }
+    writeFileSync(`${folder}/rollup.json`, JSON.stringify({ ...rollup, source: { ...rollup.source, traffic } }))
+    expect(yield* run(`check source ${config}`), "a stated limit counts, too").toMatch(warning)
+
     writeFileSync(`${folder}/rollup.json`, JSON.stringify({ ...rollup, blockGas: 500_000_000 }))
     expect(yield* run(`deploy ${config}`)).toContain("`blockGas` is above the proof system's `maxBlockGas` of 95 million gas")
     expect(yield* run(`check source ${config}`)).toMatch(/a batch of 500 million gas.*terms change --block-gas 95000000/)

@@ -2,7 +2,7 @@
 /** Mock proofs on public chains, which are anvils with those chains' ids. */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { createTestClient, http } from "viem"
 import { hoodi, mainnet, optimismSepolia, sepolia } from "viem/chains"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
@@ -117,4 +117,11 @@ it.live.each([mainnet, optimismSepolia])("$name refuses a mock in spite of conse
     expect(await configure("--development-keys")).toMatchObject(ending(0, refusal))
     expect(await deploy()).toMatchObject(ending(2, refusal))
     expect(existsSync("addresses.json")).toBe(false)
+  }))
+
+it.live("a failure leaves a broken link of the mock's name alone", () =>
+  onChain(sepolia.id, async ({ configure }) => {
+    symlinkSync("unmounted", "mock")
+    expect(await configure()).toMatchObject(ending(2, "there is no folder mock"))
+    expect(readdirSync(".")).toContain("mock")
   }))

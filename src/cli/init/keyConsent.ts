@@ -3,7 +3,7 @@
  */
 import { Effect, Exit, FileSystem } from "effect"
 import { Flag, Prompt } from "effect/cli"
-import { existsSync } from "node:fs"
+import { lstatSync } from "node:fs"
 import { writeMockKeys } from "../../devnet/MockKeys.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
@@ -17,8 +17,10 @@ export const developmentKeysFlag: Flag.Flag<boolean> = Flag.Boolean("development
 
 const mockFolder = "mock"
 
-/** Whether this answer asks for lignum's own mock. A folder of that name counts instead, if there is one. */
-export const isNewMock = (folder: string): boolean => folder === mockFolder && !existsSync(folder)
+/** Whether this answer asks for lignum's own mock. Anything of that name counts instead, even a broken link. */
+export const isNewMock = (folder: string): boolean => {
+  return folder === mockFolder && lstatSync(folder, { throwIfNoEntry: false }) === undefined
+}
 
 /** Writes the mock if the folders ask for it. A command that fails has written nothing, so it then removes the mock. */
 export const provideMock = Effect.fnUntraced(function*(folders: ReadonlyArray<string>): ScopedStep<void> {

@@ -31,6 +31,8 @@ export interface ProofSpeed {
   readonly maxBlockGas: number
   /** A node ends its first attempt at a batch's proof after this time. */
   readonly timeLimit?: number
+  /** The same limit where `gasPerSecond` is only assumed. A guess bounds no size, so only the worst case uses it. */
+  readonly worstCaseLimit?: number
   readonly costliest?: Costliest
   /** The rates for which `costliest` holds. */
   readonly measuredRates?: GasSchedule

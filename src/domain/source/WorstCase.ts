@@ -55,7 +55,7 @@ const workInProverGas = ({ costliest, measuredRates = {} }: ProofSpeed, schedule
 }
 
 export const worstCase = (speed: ProofSpeed, { blockGas, firstBlockGas, gasLimit, schedule }: WorstTerms): WorstCase => {
-  const { costliest, timeLimit } = speed
+  const { costliest, worstCaseLimit, timeLimit = worstCaseLimit } = speed
   const ofGas = costliest?.gas ?? assumedCostliestGas
   const ofProverGas = workInProverGas(speed, schedule)
   /** Of all batches with that work, the one with the least prover gas has the shortest limit. */

@@ -25,8 +25,8 @@ const readStatedSpeed = (folder: string, isMeasured: boolean): Effect.Effect<Par
       const { block, merge, submission } = proofTimesOf(manifest)
       const timeLimit = Duration.toMillis(manifest.timeouts.prove)
       return {
-        ...gasPerSecond !== undefined ? { gasPerSecond } : block !== undefined && { fixedTime: block },
-        ...(gasPerSecond !== undefined || isMeasured) && { timeLimit },
+        ...gasPerSecond !== undefined ? { gasPerSecond, timeLimit } : block !== undefined && { fixedTime: block },
+        ...gasPerSecond === undefined && isMeasured && { worstCaseLimit: timeLimit },
         ...merge !== undefined && { mergeTime: merge },
         ...submission !== undefined && { encodeTime: submission },
         ...maxBlockGas !== undefined && { maxBlockGas }

@@ -47,6 +47,7 @@ export const reviewSource = Effect.fnUntraced(function*(
     firstUnproven: isNew ? (source.start?.height ?? source.height ?? Infinity) + 1 : undefined,
     cap: batchCapOf(source, maxBlockGas),
     blockGas: batchGas,
+    gasLimit: source.traffic?.gasLimit,
     l1: l1 && { chainId: l1.chainId, hasBlock: hasBlock(l1.chainId, l1.url) }
   })
   return source.witnesses === false ? findings.filter((finding) => !concernsProofs(finding)) : findings

@@ -24,19 +24,26 @@ const hour = 3_600_000
 /** That of SP1's prover network and of its clusters. */
 const longestOrder = 4 * hour
 
-function* deadlineWarnings({ batch, block }: WorstCase, hasSchedule: boolean): Generator<string> {
+/** @param blockFits whether the costliest block alone keeps the limit that the batch exceeds */
+const whatToLower = ({ batch, block }: WorstCase, blockFits: boolean): string => {
+  if (blockFits) return "lower `blockGas`"
+  return block.time < batch.time ? "lower the L2's gas limit and `blockGas`" : "lower the L2's gas limit"
+}
+
+function* deadlineWarnings(worst: WorstCase, wouldScheduleHelp: boolean): Generator<string> {
+  const { batch, block } = worst
   const { attempt = 1, neededLimit, time } = batch
-  const lower = block.time < time ? "lower `blockGas`" : "lower the L2's gas limit"
   const problem = `users can make a batch that takes one worker ${spanText(time)}`
   const hours = Math.ceil(neededLimit / hour)
   const cures = [
     `Set \`timeouts.prove\` to "${hours} ${hours === 1 ? "hour" : "hours"}" in the key folder's manifest`,
-    block.attempt === 1 ? "lower `blockGas`" : "lower the L2's gas limit",
-    ...hasSchedule ? [] : ["adopt a schedule, as docs/rollup/costly-blocks.md describes"]
+    whatToLower(worst, block.attempt === 1),
+    ...wouldScheduleHelp ? ["adopt a schedule, as docs/rollup/costly-blocks.md describes"] : []
   ].join(", or ")
   if (attempt === Infinity) yield `${problem}. Nodes end every attempt sooner, so settlement could stop there. ${cures}`
   else if (attempt > 1) yield `${problem}. Nodes end the first attempt sooner, and begin anew. ${cures}`
   else if (batch.attempt !== undefined && time > longestOrder) {
+    const lower = whatToLower(worst, block.time <= longestOrder)
     yield `${problem}, and proving services may end an order after ${spanText(longestOrder)}. If provers buy their proofs, ${lower}`
   }
 }
@@ -51,12 +58,16 @@ function* witnessWarnings({ speed, witnessCap = Infinity }: Workload, blockGas: 
 /** Has no facts if the L2's gas limit is unknown. */
 export const reviewWorstCase = (workload: Workload, terms: Omit<WorstTerms, "gasLimit">): WorstReview => {
   const { speed, traffic: { gasLimit } } = workload
+  const { costliest } = speed
   const hasSchedule = terms.schedule !== undefined
-  const ofWitness = [...witnessWarnings(workload, terms.blockGas)]
-  if (gasLimit === undefined) return { facts: [], warnings: ofWitness }
-  const worst = worstCase(speed, { ...terms, gasLimit })
+  const wouldScheduleHelp = !hasSchedule && (costliest === undefined || costliest.proverGas < costliest.gas)
+  // `blockGas` alone can exceed a deadline. But a chain without a gas limit may be no EVM, so that needs a measured load.
+  const worst = worstCase(speed, { ...terms, gasLimit: gasLimit ?? 0 })
+  const isKnown = gasLimit !== undefined || costliest !== undefined
+  const warnings = [...witnessWarnings(workload, terms.blockGas), ...isKnown ? deadlineWarnings(worst, wouldScheduleHelp) : []]
+  if (gasLimit === undefined) return { facts: [], warnings }
   const { batch, block } = worst
-  const multiple = speed.costliest === undefined ? `an assumed ${assumedCostliestGas}` : Math.round(speed.costliest.gas)
+  const multiple = costliest === undefined ? `an assumed ${assumedCostliestGas}` : Math.round(costliest.gas)
   const work = `${gasText(gasLimit)} at ${multiple} times the usual work`
   const schedule = hasSchedule ? "with known work that the schedule does not count" : "because no schedule counts costly work"
   return {
@@ -64,6 +75,6 @@ export const reviewWorstCase = (workload: Workload, terms: Omit<WorstTerms, "gas
       ["costliest block", spanText(block.time), `for one worker: ${work}${limitText(block)}`],
       ["costliest batch", spanText(batch.time), `${schedule}${limitText(batch)}`]
     ],
-    warnings: [...ofWitness, ...deadlineWarnings(worst, hasSchedule)]
+    warnings
   }
 }

@@ -26,6 +26,8 @@ export interface Expectation {
   /** The most gas that provers are known to bear in a batch, and what the newest terms allow. */
   readonly cap?: number
   readonly blockGas?: number | undefined
+  /** The chain's gas limit, if the team has stated it. */
+  readonly gasLimit?: number | undefined
   readonly l1?: { readonly chainId: number; readonly hasBlock: (hash: Bytes32) => Effect.Effect<boolean> } | undefined
 }
 
@@ -147,9 +149,10 @@ const checkSurcharges = Effect.fnUntraced(function*(source: Source, schedule: Ga
   return ok(`block ${final.height} has a surcharge of ${(yield* block(final.height)).surcharge} gas`)
 })
 
-const checkGasLimit = Effect.fnUntraced(function*(source: Source, cap: number): Checking {
-  const gasLimit = yield* source.gasLimit ?? Effect.undefined
-  if (gasLimit === undefined) return unchecked("the source does not tell it")
+const checkGasLimit = Effect.fnUntraced(function*(source: Source, cap: number, stated: number | undefined): Checking {
+  const known = [yield* source.gasLimit ?? Effect.undefined, stated].filter((limit) => limit !== undefined)
+  if (known.length === 0) return unchecked("the source does not tell it, and no `source.traffic.gasLimit` states it")
+  const gasLimit = Math.max(...known)
   if (gasLimit > cap) return { result: "limit", ...blockAboveCap(gasLimit, cap) }
   return ok(`a block of ${gasText(gasLimit)} fits a batch`)
 })
@@ -209,10 +212,10 @@ const examineEvm = Effect.fnUntraced(function*(
 
 const examineCap = Effect.fnUntraced(function*(
   source: Source,
-  { blockGas = 0, cap = Infinity }: Expectation
+  { blockGas = 0, cap = Infinity, gasLimit }: Expectation
 ): Effect.fn.Return<ReadonlyArray<SourceFinding>> {
   if (cap === Infinity) return []
-  const ofBlocks = yield* examine("gas limit", checkGasLimit(source, cap))
+  const ofBlocks = yield* examine("gas limit", checkGasLimit(source, cap, gasLimit))
   return blockGas > cap ? [ofBlocks, { subject: "batches", result: "risk", ...batchAboveCap(blockGas, cap) }] : [ofBlocks]
 })
 

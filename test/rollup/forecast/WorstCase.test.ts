@@ -34,7 +34,19 @@ it("lets a block's time limit grow with its prover gas", () => {
 
 it("says what it assumes, and warns only of limits that a manifest states", () => {
   expect(review(assumedSpeed, false)).toEqual([expect.stringMatching(/an assumed \d+ times the usual work$/), expect.stringMatching(/costly work$/)])
-  expect(reviewWorstCase({ speed: stated, traffic: {} }, { blockGas: 1e9 })).toEqual({ facts: [], warnings: [] })
+})
+
+it("needs no gas limit to warn of a batch whose work is measured", () => {
+  const reviewOf = (speed) => reviewWorstCase({ speed, traffic: {} }, { blockGas: 1e9, firstBlockGas: 1e9 })
+  expect(reviewOf(stated)).toEqual({ facts: [], warnings: [expect.stringMatching(/9 h 5\d min.*Set `timeouts.prove`.*lower `blockGas`/)] })
+  expect(reviewOf({ ...stated, costliest: undefined })).toEqual({ facts: [], warnings: [] })
+})
+
+it("advises only what shortens the costliest batch", () => {
+  expect(review(stated, false, { gasLimit: 150e6 }).at(-1)).toContain("lower the L2's gas limit and `blockGas`, or adopt")
+  expect(review(stated, false, { gasLimit: 150e6, blockGas: 95e6, firstBlockGas: 150e6 }).at(-1)).toContain("gas limit, or adopt")
+  const uncounted = { ...stated, costliest: { gas: 42, proverGas: 42 } }
+  expect(review(uncounted, false).at(-1)).toMatch(/or lower `blockGas`$/)
 })
 
 it("counts the work that a capped rate leaves unpaid", () => {
