@@ -57,7 +57,7 @@ pub struct Options {
     /// The folder of that verifier's circuit, if it is not SP1's official one
     #[arg(long, value_name = "FOLDER", conflicts_with = "quick")]
     circuit: Option<PathBuf>,
-    /// Execute the program without proving, under a stand-in verifier for development chains
+    /// Execute the program without proving, under a mock verifier for development chains and testnets
     #[arg(long, group = "verifier")]
     quick: bool,
 }
@@ -148,7 +148,9 @@ pub fn make(options: &Options) -> Result<()> {
         println!("These rules cannot change after the deployment: {own_rules}");
     }
     if development {
-        println!("Its proofs can be forged, so it deploys on development chains only.");
+        println!(
+            "Its proofs can be forged, so it deploys only on development chains, Sepolia and Hoodi."
+        );
     }
     Ok(())
 }

@@ -12,15 +12,24 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 /// Smaller bytes are not worth a file.
 const LARGE: usize = 16 << 20;
 
+static RUNNING: AtomicUsize = AtomicUsize::new(0);
+
+/// Ends a turn, also if its work panics.
+struct Turn;
+
+impl Drop for Turn {
+    fn drop(&mut self) {
+        RUNNING.fetch_sub(1, Relaxed);
+    }
+}
+
 /// Lets one request work for each four cores. `work` must not wait for a turn itself.
 pub fn in_turn<T>(task: &Task, work: impl FnOnce() -> Result<T>) -> Result<T> {
-    static RUNNING: AtomicUsize = AtomicUsize::new(0);
     let most = std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(4));
     let one_more = |count| (count < most).then_some(count + 1);
     task.wait_for(|| RUNNING.fetch_update(Relaxed, Relaxed, one_more).ok())?;
-    let result = work();
-    RUNNING.fetch_sub(1, Relaxed);
-    result
+    let _turn = Turn;
+    work()
 }
 
 /// Moves the bytes into a temporary file, whose pages the kernel can drop.
