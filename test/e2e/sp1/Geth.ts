@@ -27,7 +27,9 @@ export class Geth {
   }
 
   /** Writes `genesis.json`, and starts geth with it. The chain has the fork Osaka, unless `forks` says otherwise. */
-  async start({ alloc = {}, baseFee = undefined, forks = {}, gasLimit = 11_500_000, gcmode = "archive", program = "geth", scheme = "hash", writeTimeout = 30 } = {}) {
+  async start(
+    { alloc = {}, baseFee = undefined, forks = {}, gasLimit = 11_500_000, gcmode = "archive", program = "geth", scheme = "hash", writeTimeout = 30 } = {}
+  ) {
     const { programs } = this
     const usual = JSON.parse(await programs.run([program, "--dev", "dumpgenesis"]))
     this.genesis = {

@@ -1,11 +1,14 @@
 /** Makes batches that only call contracts of the largest size, and measures what `lignum-sp1` needs to execute them. */
 import { Array, Effect, Schedule, Stream } from "effect"
 import { spawn } from "node:child_process"
-import { createWriteStream, globSync, readFileSync, statSync, writeFileSync } from "node:fs"
+import { createWriteStream, globSync, readFileSync, statSync } from "node:fs"
 import { join } from "node:path"
 import { createInterface } from "node:readline"
 import { pipeline } from "node:stream/promises"
 import { concat, getContractAddress, pad, sha256, size, slice, toHex, zeroAddress } from "viem"
+import { askWithParts, WitnessParts } from "../../../src/proofs/command/MissingParts.ts"
+import { partsFrom } from "../../../src/prover/witnesses/LedgerParts.ts"
+import { partFinder } from "../../../src/rollup/validator/PartServer.ts"
 import { temporaryFolder } from "../examples/guideShell.ts"
 import { sourceAt, startChain } from "../evm/chain.ts"
 import { staticCall } from "../evm/costlyWork.ts"
@@ -63,7 +66,7 @@ export const largestOfEvm = Effect.fnUntraced(function*({ blocks, transactions }
   for (let block = 0; block < blocks; block++) yield* addBlock(geth, calls)
   const keys = geth.programs.at("keys")
   makeKeys(keys, "evm", "--quick", "--genesis", geth.programs.at("genesis.json"))
-  return { keys, kind: "evm", source, first, last: first + blocks - 1, stop: Effect.promise(() => geth.programs.kill("geth")) }
+  return { keys, kind: "evm", source, first, last: first + blocks - 1 }
 })
 
 /** The program holds the parts of all blocks together, so their number does not matter. Each transaction has 2.6 million gas. */
@@ -73,6 +76,8 @@ export const largestOfOpEvm = Effect.fnUntraced(function*({ transactions }) {
   const callers = Array.chunksOf(targets, callsInTransaction).map((own) => assemble(own.map((target) => staticCall(target, "PUSH0"))))
   const accounts = [...targets.map((target) => [target, contract(codeOf(target))]), ...callers.map((code, i) => [callerOf(i), contract(code)])]
   const chain = yield* startDrivenChain({ ...alloc, ...Object.fromEntries(accounts) })
+  // The program starts after the genesis.
+  yield* chain.makeBlock([])
   const { number } = yield* chain.makeBlock(callers.map((_, i) => ({ to: callerOf(i), gas: 3_000_000n })))
   yield* chain.finalize
   return { ...yield* opEvmOn(chain), first: Number(number), last: Number(number) }
@@ -115,7 +120,7 @@ const statementOf = (parent, header) => {
   return { from: hashOf(parent), to: hashOf(header), work, leaves: [{ prover: zeroAddress }] }
 }
 
-export const executeAsNode = Effect.fnUntraced(function*({ first, keys, kind, last, source, stop = Effect.void }) {
+export const executeAsNode = Effect.fnUntraced(function*({ first, keys, kind, last, source }) {
   const [before, ...blocks] = yield* Effect.forEach(Array.range(first - 1, last), source.block)
   const { hash, inbox, stateRoot } = blocks.at(-1)
   const gas = Number(blocks.reduce((sum, block) => sum + block.gas, 0n))
@@ -125,9 +130,10 @@ export const executeAsNode = Effect.fnUntraced(function*({ first, keys, kind, la
   const [file, parts, output] = ["witness", "parts", "proof"].map((name) => join(folder, name))
   const chunks = yield* Stream.toAsyncIterableEffect(source.witness(blocks))
   yield* Effect.promise(() => pipeline(chunks, createWriteStream(file)))
-  yield* stop
-  writeFileSync(parts, "")
   const statement = statementOf(parent, header)
-  const run = yield* prove(keys, { statement, output, witness: { parent, header, data: { source: kind }, file, parts } })
+  const attempt = (witness) => Effect.map(prove(keys, { statement, output, witness }), (run) => run.answer.missing ? run.answer : run)
+  const run = yield* askWithParts({ parent, header, data: { source: kind }, file }, parts, attempt, () => Effect.void).pipe(
+    Effect.provideService(WitnessParts, partsFrom({ witnessParts: (_, hashes) => partFinder(source.part)({ address: "" }, hashes) }))
+  )
   return { ...run, gas, fileBytes: statSync(file).size }
 }, Effect.scoped)
