@@ -17,7 +17,7 @@ const manifestMemory = 21_500
 it.live.skipIf(!hasGo || !canBuildSp1()).each([
   ["evm, as 31 blocks", largestOfEvm({ blocks: 31, transactions: 1 })],
   ["evm, as one block", largestOfEvm({ blocks: 1, transactions: 2 })],
-  ["op-evm", largestOfOpEvm({ transactions: 2 })]
+  ["op-evm", largestOfOpEvm({ transactions: 4 })]
 ])("a batch at the cap fits the nodes' limit and the manifest's memory: %s", ([name, make]) =>
   Effect.gen(function*() {
     buildSp1()
