@@ -16,7 +16,7 @@ interface CappedSource {
 /** It also counts before Amsterdam, because a rollup's sizes outlive the fork. */
 export const evmWitnessCap = 95_000_000
 
-/** The cap that follows from the witness files alone, whatever the proof system states. Infinite if none is known. */
+/** The cap that the size of the witness files sets. It ignores the key folder. Infinite if none is known. */
 export const witnessCapOf = (source: CappedSource | undefined): number => {
   return source?.kind === "evm" && source.witnesses !== false ? evmWitnessCap : Infinity
 }
