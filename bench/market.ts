@@ -2,7 +2,7 @@
  * The market at real prices, in the pure engine. `market/usual.ts` has the rollup. Each row is the worst of all seeds.
  */
 import { Effect, Schema } from "effect"
-import { L1Fork } from "../src/domain/fees/ForkGas.ts"
+import { L1Fork, newestFork } from "../src/domain/fees/ForkGas.ts"
 import { hour } from "../src/laboratory/market/Experiments.ts"
 import { covers, type FeeSeries, startOf } from "../src/laboratory/market/FeeSeries.ts"
 import { fittedFees, spikeWeeks } from "../src/laboratory/market/FittedFees.ts"
@@ -78,10 +78,10 @@ export const bench: Bench = {
   runs: 3,
   flags: {
     fees: "CSV file of L1's base fees in March and April 2024 (default: a fitted series)",
-    fork: "L1's fork: Osaka (default) or Amsterdam",
+    fork: "L1's fork: Amsterdam (default) or Osaka",
     only: `one part: ${Object.keys(parts).join(", ")}`
   },
-  measure: async ({ flags: { fees: csv, fork = "Osaka", only }, progress, runs, seed }) => {
+  measure: async ({ flags: { fees: csv, fork = newestFork, only }, progress, runs, seed }) => {
     if (only !== undefined && !Object.hasOwn(parts, only)) throw new BadInput(`there is no part "${only}"`)
     if (!Schema.is(L1Fork)(fork)) throw new BadInput(`there is no fork "${fork}": name Osaka or Amsterdam`)
     const recorded = csv === undefined ? undefined : await readWeeks(csv)

@@ -93,9 +93,6 @@ export interface Planned {
   readonly marketFor: (workers: number, scenario: ScenarioJson, baseFee?: bigint) => Market
 }
 
-/** That of the published figures. */
-const fork = "Osaka"
-
 /** Derives the sizes from the files and the mock, as the commands do. */
 export const plan = async (
   seed: number,
@@ -115,7 +112,7 @@ export const plan = async (
   })
   const { setting } = cases[0]!
   const { speed, traffic } = setting.source!
-  const workload = workloadOf(setting.terms, traffic, setting.system, speed, fork)
+  const workload = workloadOf(setting.terms, traffic, setting.system, speed)
   const proverGasOf = (block: SourceBlock): number => Number(block.gas) + (rollup.source?.schedule?.[kzg] ?? 0) * kzgOf(block)
   const gas = Array.from({ length: blocksADay }, (_, i) => proverGasOf(blockAt(seed, startHeight + i)))
   return {
@@ -123,7 +120,7 @@ export const plan = async (
     busy: forecast(workload, sizesOf(setting.terms), room),
     marketFor: (workers, given, baseFee = 10n ** 9n) => {
       const share = (index: number) => ({ workers: Math.max(Math.floor((workers + index) / 3), 1) })
-      const scenario = Schema.decodeSync(Scenario)({ seed, provers: [share(0), share(1), share(2)], ...given, l1: { fork, ...given.l1 } })
+      const scenario = Schema.decodeSync(Scenario)({ seed, provers: [share(0), share(1), share(2)], ...given })
       return marketOf({ ...setting, scenario, baseFees: () => baseFee, source: { speed, traffic: { blockTime: 2_000, gas } } })
     }
   }

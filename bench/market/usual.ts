@@ -3,7 +3,7 @@
  */
 import { Schema } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
-import type { L1Fork } from "../../src/domain/fees/ForkGas.ts"
+import { type L1Fork, newestFork } from "../../src/domain/fees/ForkGas.ts"
 import type { Setting } from "../../src/laboratory/market/Market.ts"
 import { Scenario } from "../../src/laboratory/market/Scenario.ts"
 import { withDefaults } from "../../src/rollup/config/Defaults.ts"
@@ -20,8 +20,7 @@ const file = {
 
 const terms = withDefaults(2, Schema.decodeSync(RollupTerms)(file), file)
 
-/** The published figures are those of Osaka. */
-export const usualSetting = (seed: number, fork: L1Fork = "Osaka"): Setting => ({
+export const usualSetting = (seed: number, fork: L1Fork = newestFork): Setting => ({
   terms,
   system: builtInSystems.groth16,
   scenario: Schema.decodeSync(Scenario)({ seed, l1: { fork } }),

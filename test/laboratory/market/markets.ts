@@ -1,4 +1,4 @@
-/** A rollup with Ethereum's blocks, whose pot at the target is 0.000225 ETH. Its L1 has Osaka, like the published figures. */
+/** A rollup with Ethereum's blocks, whose pot at the target is 0.000225 ETH. Its L1 has Osaka, unless the scenario names a fork. */
 import { Effect, Schema } from "effect"
 import { draftOf } from "../../../src/laboratory/market/Draft.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
