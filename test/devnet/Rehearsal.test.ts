@@ -5,6 +5,7 @@ import { Effect, Fiber } from "effect"
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { privateKeyToAddress } from "viem/accounts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { writeMockKeys } from "../../src/devnet/MockKeys.ts"
 import { rulesForRun } from "../../src/devnet/rehearsal/ChainRules.ts"
 import { readChoices, writeRun } from "../../src/devnet/rehearsal/Files.ts"
 import { programsIn } from "../../src/devnet/rehearsal/Programs.ts"
@@ -76,6 +77,17 @@ it.live("a new folder has the recommended configuration, with one governor for a
     const { terms } = yield* draftOf(documentOf("rollup.json", first), 2)
     expect(sharingWarnings(withMarketRules(terms, builtInSystems.ultrahonk))).toEqual([])
   }))
+
+it.live("a new folder's batches keep the cap of the team's key folder", () =>
+  Effect.gen(function*() {
+    const folder = yield* temporaryFolder
+    const keys = yield* writeMockKeys(`${folder}/keys`)
+    const manifest = JSON.parse(readFileSync(`${keys}/manifest.json`, "utf8"))
+    writeFileSync(`${keys}/manifest.json`, JSON.stringify({ ...manifest, maxBlockGas: 95_000_000 }))
+    const config = { folder, source: "command:true" }
+    expect((yield* readChoices({ ...config, keys })).rollup.blockGas).toBe(95_000_000)
+    expect((yield* readChoices(config)).rollup.blockGas).toBe(1_000_000_000)
+  }).pipe(Effect.provide(NodeServices.layer)))
 
 it.live("an existing folder keeps its rules, and gets no governor", () =>
   Effect.gen(function*() {
