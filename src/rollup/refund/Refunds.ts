@@ -8,7 +8,7 @@ import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { hasFund, type RefundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { isMeasured } from "../../domain/fees/CallGas.ts"
-import { forkGas, type L1Fork } from "../../domain/fees/ForkGas.ts"
+import { amsterdamDayOn, forkGas, type L1Fork } from "../../domain/fees/ForkGas.ts"
 import { expectedGas, gasOfUpdate, type GasTerms, statedGas, type UpdateGas } from "../../domain/fees/ReceiptGas.ts"
 import { hasBookings, withProofGas } from "../../domain/fees/ReceiptGas.ts"
 import type { Trial } from "../../domain/fees/RefundCover.ts"
@@ -78,6 +78,15 @@ const checkedAgainstCap = (refund: Refund): Refund => {
   return updateGas > gasCap ? { ...refund, warning } : refund
 }
 
+/** Only an upgrade changes a refund, and its timelock may outlast the fork. */
+const checkedAgainstFork = (refund: Refund, { chainId, fork }: RefundOptions, present: L1Fork): Refund => {
+  const day = amsterdamDayOn(chainId)
+  if ((fork ?? present) === "Amsterdam" || day === undefined) return refund
+  const warning = `the refund does not cover the gas costs of the fork Amsterdam, whose date on this chain is ${day}. ` +
+    `Write "fork": "Amsterdam" into the section \`market\`: see docs/start/upgrading.md`
+  return { ...refund, warning: refund.warning === undefined ? warning : `${refund.warning}. Also, ${warning}` }
+}
+
 const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean, present: L1Fork): Effect.Effect<Refund> => {
   const { checkpointInterval, fork = present, gas: stated, parameters, verifierGas } = options
   const pace = { ...system, checkpointInterval, updateBlocks: rulesOf(parameters).updateBlocks }
@@ -109,7 +118,8 @@ const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean
 
 export const refundsUnder = (options: RefundOptions, present: L1Fork): Effect.Effect<ReadonlyArray<Refund>> => {
   const systems = hasFund(options.parameters) ? options.systems : []
-  return Effect.forEach(systems, (system, i) => Effect.map(refundOf(options, system, i === 0, present), checkedAgainstCap))
+  const checked = (refund: Refund): Refund => checkedAgainstFork(checkedAgainstCap(refund), options, present)
+  return Effect.forEach(systems, (system, i) => Effect.map(refundOf(options, system, i === 0, present), checked))
 }
 
 /** The refund of each verifier, for `parameters.market.refunds`. Empty if the rollup has no settlement fund. */
