@@ -47,6 +47,7 @@ export const createContracts = Effect.fn("createContracts")(function*(
   onCreated: (creation: Creation) => Effect.Effect<void> = () => Effect.void
 ): Effect.fn.Return<void, DeploymentFailed> {
   const found = new Set<Creation>()
+  const announced = new Set<Creation>()
 
   /** A reorganisation takes a contract back together with its nonce, so the code of each is read only once. */
   const missing = Effect.fnUntraced(function*(blockNumber: bigint, next: number) {
@@ -57,7 +58,8 @@ export const createContracts = Effect.fn("createContracts")(function*(
       const code = readL1(`looking for ${name}`, (client) => client.getCode({ address, blockNumber }))
       if (nonce >= next || (yield* code) === undefined) return { step: `deploying ${name}`, nonce, data }
       found.add(creation)
-      yield* onCreated(creation)
+      if (!announced.has(creation)) yield* onCreated(creation)
+      announced.add(creation)
     }
     return undefined
   })
