@@ -32,14 +32,17 @@ export const userVariables = (cwd, { env = {}, programs = [] } = {}) => ({
 export const shellIn = (cwd, user = {}) => {
   mkdirSync(cwd, { recursive: true })
   const variables = userVariables(cwd, user)
-  const attempt = async (commands) => {
+  const attempt = async (commands, signal = undefined) => {
     const options = { cwd, env: variables, detached: true, stdio: ["ignore", "pipe", "pipe"] }
     const child = spawn("bash", ["-e", "-o", "pipefail", "-c", commands], options)
-    const timer = setTimeout(() => process.kill(-child.pid, "SIGKILL"), timeLimit)
+    const kill = () => process.kill(-child.pid, "SIGKILL")
+    const timer = setTimeout(kill, timeLimit)
+    signal?.addEventListener("abort", kill)
     const printed = { stdout: "", stderr: "" }
     for (const name of ["stdout", "stderr"]) child[name].on("data", (chunk) => printed[name] += chunk)
     const [code] = await once(child, "close")
     clearTimeout(timer)
+    signal?.removeEventListener("abort", kill)
     return { code, ...printed }
   }
   /** Returns the last line that the commands print. */

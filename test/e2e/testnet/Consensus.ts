@@ -148,6 +148,6 @@ export class Consensus {
     const { block, payload } = await this.#propose(this.#rival ?? this.#nodes[slot % 2], slot, this.#nodes)
     this.#rival = undefined
     this.#chain.push(block)
-    if (Number(payload.gasUsed) > 0.9 * blockGasLimit) this.seen.fullBlocks++
+    if (Number(payload.gasUsed) > 0.999 * blockGasLimit) this.seen.fullBlocks++
   }
 }

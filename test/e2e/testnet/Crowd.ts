@@ -15,6 +15,9 @@ export const bidders = Array.from({ length: 14 }, (_, i) => privateKeyToAccount(
 /** About the most that one transaction may use (EIP-7825). */
 const largest = 16_000_000
 
+/** All bids but one fill a block exactly, so even the smallest transaction needs a higher tip than two of them. */
+const rushDemand = blockGasLimit * bidders.length / (bidders.length - 1)
+
 /** The gas of the block that brings the base fee back to its usual value (EIP-1559), within limits. */
 const demandAt = (baseFee: bigint): number => {
   const change = Number(usualBaseFee) / Number(baseFee) - 1
@@ -33,7 +36,7 @@ const tipOf = (slot: number, bidder: number): bigint => {
  */
 export const bid = async ({ rpc }: ExecutionClient, slot: number, isRush: boolean): Promise<void> => {
   const baseFee = BigInt((await rpc("eth_feeHistory", "0x1", "latest", [])).baseFeePerGas[1])
-  const demand = isRush ? bidders.length * largest : demandAt(baseFee)
+  const demand = isRush ? rushDemand : demandAt(baseFee)
   const count = Math.ceil(demand / largest)
   await Promise.all(
     bidders.slice(0, count).map(async (account, i) => {

@@ -25,11 +25,11 @@ const install = async (folder: string): Promise<ReadonlyArray<string>> => {
   return programs
 }
 
-it.live.skipIf(!hasGo)("docs/rollup/testnet.md leads to a settled batch, and to a second prover that is paid", () =>
+it.live.skipIf(!hasGo)("docs/rollup/testnet.md leads to a settled batch, and to a second prover that takes over, and is paid", () =>
   Effect.gen(function*() {
     const folder = mkdtempSync(join(tmpdir(), "lignum-testnet-"))
     console.log(`the logs are in ${folder}`)
     const programs = yield* Effect.promise(() => install(folder))
     yield* Effect.scoped(followPage(textOf("docs/rollup/testnet.md"), folder, programs, new Pace(speed)))
     rmSync(folder, { recursive: true })
-  }), (20 + 130 / speed) * 60_000)
+  }), (20 + 190 / speed) * 60_000)

@@ -20,22 +20,22 @@ export const readerIn = ({ amend, folder, ...options }: ReaderOptions) => {
 
   /** Returns all that the command has printed. It gets one attempt. */
   const run = (command: string): Effect.Effect<string> =>
-    Effect.promise(async () => {
-      const { code, stderr, stdout } = await shell.attempt(amend(command))
+    Effect.promise(async (signal) => {
+      const { code, stderr, stdout } = await shell.attempt(amend(command), signal)
       logOf("commands")(`$ ${amend(command)}\n${stderr}${stdout}\n`)
       assert.strictEqual(code, 0, `${command}\n${stderr}${stdout}`)
       return stderr + stdout
     })
 
-  /** Runs a daemon until the scope closes. Returns an effect that fails if it ends earlier. */
-  const start = Effect.fnUntraced(function*(command: string) {
+  /** Runs a daemon until this effect is interrupted, and fails if it ends earlier. */
+  const keepRunning = Effect.fnUntraced(function*(command: string) {
     const name = command.split(" ")[1]
     const child = yield* runWatched(["bash", "-c", `cd '${folder}' && exec ${amend(command)}`], { env: userVariables(folder, options) })
     for (const output of [child.stdout, child.stderr]) output.on("data", logOf(name))
-    return Effect.callback<never>((resume) => {
+    return yield* Effect.callback<never>((resume) => {
       child.once("exit", (code) => resume(Effect.die(new Error(`\`${command}\` has ended with ${code}: see ${name}.log in ${folder}`))))
     })
-  })
+  }, Effect.scoped)
 
-  return { folder, run, start }
+  return { folder, keepRunning, run }
 }

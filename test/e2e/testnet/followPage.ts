@@ -20,6 +20,7 @@ const commandsIn = (text: string): ReadonlyArray<string> =>
   blocksIn(text).filter(({ language }) => language === "sh").flatMap((block) => commandsOf(block.text))
 
 const isDaemon = (command: string): boolean => /^lignum (validator run|post|node)\b/.test(command)
+const lastLine = (text: string): string => text.trim().split("\n").at(-1)
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, " ")
 
 /** The amount in a row of the page's table, or of the one that `configure` prints. */
@@ -28,7 +29,7 @@ const etherFor = (who: string, text: string): bigint => parseEther(new RegExp(`$
 /** @param programs the folders in which a user's shell finds `lignum` and `node` */
 export const followPage = Effect.fnUntraced(function*(page: string, folder: string, programs: ReadonlyArray<string>, pace: Pace) {
   const broken = yield* Deferred.make<never>()
-  const watchOver = (part: Effect.Effect<unknown>) => Effect.forkScoped(Effect.onError(part, (cause) => Deferred.failCause(broken, cause)))
+  const watchOver = (part: Effect.Effect<unknown>) => Effect.forkScoped(Effect.catchDefect(part, (defect) => Deferred.die(broken, defect)))
   const l1 = yield* startTestnet(folder, pace)
   const l2 = yield* startQuietL2(pace)
   yield* Effect.forEach([l1.running, l2.running], (fiber) => watchOver(Fiber.join(fiber)))
@@ -53,14 +54,15 @@ export const followPage = Effect.fnUntraced(function*(page: string, folder: stri
     return readerIn({ folder: join(folder, name), programs, env: pace.variables, amend })
   }
   const team = readerAt("team", l1.urls[0], "")
-  const stranger = readerAt("stranger", l1.urls[1], "--gossip-listen /ip4/127.0.0.1/tcp/0")
+  const stranger = readerAt("stranger", l1.urls.toReversed().join(","), "--gossip-listen /ip4/127.0.0.1/tcp/0")
 
-  /** Types commands, and gives each new account the page's amount. Returns those accounts. */
+  /** Types commands, and gives each new account the page's amount. Returns those accounts, and the daemons' fibers. */
   const type = Effect.fnUntraced(function*(reader: typeof team, commands: ReadonlyArray<string>) {
     const accounts = []
+    const daemons = []
     for (const command of commands) {
       if (isDaemon(command)) {
-        yield* watchOver(yield* reader.start(command))
+        daemons.push(yield* watchOver(reader.keepRunning(command)))
         continue
       }
       const printed = yield* reader.run(command)
@@ -73,16 +75,16 @@ export const followPage = Effect.fnUntraced(function*(page: string, folder: stri
       yield* l1.fund(account, etherFor(role === "rollup" ? "the rollup" : "each prover", page))
       accounts.push(account)
     }
-    return accounts
+    return { accounts, daemons }
   })
 
   const client = createPublicClient({ transport: http(l1.urls[0], { timeout: 60_000 }) })
   /** Waits until both providers have an update of this prover, so that no reorganisation drops it. */
-  const settledBy = (prover) => {
+  const settledBy = (prover, fromBlock = 0n) => {
     const { stateUpdate: address } = JSON.parse(readFileSync(join(team.folder, "join.json"), "utf8"))
     const updates = async () => {
       const toBlock = await client.getBlockNumber() - 1n
-      return client.getContractEvents({ address, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock: 0n, toBlock })
+      return toBlock < fromBlock ? [] : client.getContractEvents({ address, abi: stateUpdateAbi, eventName: "StateUpdated", fromBlock, toBlock })
     }
     return until(`${prover} has settled a batch`, updates, {
       holds: (events) => events.some(({ args }) => isAddressEqual(args.submitter, prover)),
@@ -97,18 +99,28 @@ export const followPage = Effect.fnUntraced(function*(page: string, folder: stri
 
   const story = Effect.gen(function*() {
     yield* until("both chains have their history", () => l1.consensus.isLive && l2.isLive())
-    const [payer, first] = yield* type(team, ofTeam.slice(0, -1))
+    const history = { ...l1.consensus.seen }
+    const { accounts: [payer, first], daemons } = yield* type(team, ofTeam.slice(0, -1))
     yield* settledBy(first)
     const shown = inOneLine(yield* team.run(watch))
     assert.match(shown, /L1 has settled up to batch [1-9]/)
     assert.include(shown, warning)
 
     copyFileSync(join(team.folder, "join.json"), join(stranger.folder, "join.json"))
-    const [second] = yield* type(stranger, ofStranger)
+    const { accounts: [second] } = yield* type(stranger, ofStranger)
     yield* settledBy(second)
-    const { alarms, rollup } = JSON.parse((yield* team.run(`${watch} --json`)).trim().split("\n").at(-1))
+    const { alarms, rollup } = JSON.parse(lastLine(yield* team.run(`${watch} --json`)))
     assert.deepStrictEqual(alarms.filter(({ code }) => !page.includes(`\`${code}\``)), [], "the page announces no such alarm")
     assert.sameMembers(rollup.provers.filter(({ earnedWei }) => BigInt(earnedWei) > 0n).map(({ address }) => address), [first, second])
+
+    for (const reader of [team, stranger]) {
+      const { peers } = JSON.parse(lastLine(yield* reader.run("lignum status --check --json")))
+      assert.isNotEmpty(peers.connected, "the provers are connected")
+    }
+
+    // The first prover is the next leader.
+    yield* Fiber.interrupt(daemons.at(-1))
+    yield* settledBy(second, yield* Effect.promise(() => client.getBlockNumber()))
 
     const before = yield* Effect.promise(() => l1.balanceOf(second))
     yield* stranger.run("lignum claim")
@@ -116,7 +128,7 @@ export const followPage = Effect.fnUntraced(function*(page: string, folder: stri
 
     // All that has happened on a chain with Sepolia's habits.
     const { fullBlocks, missedSlots, reorged } = l1.consensus.seen
-    assert.isAbove(Math.min(fullBlocks, missedSlots), 0)
+    assert.isAbove(Math.min(fullBlocks - history.fullBlocks, missedSlots - history.missedSlots), 0)
     assert.includeMembers(reorged, [payer, first, second].map((account) => account.toLowerCase()))
     const [head, final] = yield* Effect.promise(() => Promise.all(["latest", "finalized"].map((blockTag) => client.getBlock({ blockTag }))))
     assert.isAbove(Number(final.number), 0)

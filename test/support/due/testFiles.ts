@@ -43,7 +43,7 @@ export const alsoTested: ReadonlyArray<readonly [tests: RegExp, ...paths: Array<
   [/\/Bls\./, "examples/bls12-381/"],
   [/^test\/e2e\/(guides\/|examples\/Guides)/, "docs/prover/", "docs/rollup/", "src/cli/"],
   [/guides\/(Lifecycle|Upgrade)\./, "test/e2e/guides/lifecycle/", "src/rollup/", "examples/repair/"],
-  [/^test\/e2e\/testnet\//, "docs/rollup/testnet.md", "packaging/", "src/cli/", "src/rollup/", "src/domain/fees/"],
+  [/^test\/e2e\/testnet\//, "docs/rollup/testnet.md", "packaging/", "src/cli/", "src/rollup/", "src/prover/", "src/chains/l1/", "src/domain/fees/"],
   [/^test\/e2e\/(install\/|package\.)/, "packaging/", "package", "flake.", "docs/start/"],
   [/^test\/e2e\/(containers|ops)\//, "Dockerfile", "ops/", "packaging/"],
   [/documents\/Site\./, "site/", "docs/"],
