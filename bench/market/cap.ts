@@ -30,10 +30,9 @@ const hostileGas = 1e9
 export const busyChain = (usual: Setting, meanGas: number, { maxBlockGas, maxBlocks }: KeyFolder): Setting => {
   const draws = drawsOf(usual.scenario.seed, "gas")
   const gas = Array.from({ length: 1_000 }, (_, height) => Math.round(meanGas * (2 + 2 * draws(height)) / 3))
-  const underAmsterdam = { ...usual, scenario: { ...usual.scenario, l1: { ...usual.scenario.l1, fork: "Amsterdam" } } } as const
   const { encodeTime, gasPerSecond, mergeTime } = assumedSpeed
   const speed = { encodeTime, gasPerSecond, maxBlockGas, mergeTime }
-  const setting = configured(underAmsterdam, true, speed, { maxBlocks, traffic: { blockTime: 2_000, gas } })
+  const setting = configured(usual, true, speed, { maxBlocks, traffic: { blockTime: 2_000, gas } })
   const workers = Math.ceil(marketOf(setting).sizing!.usual.workers / 3)
   return { ...setting, scenario: { ...setting.scenario, provers: [provers(setting, 3, { ...thrifty, workers })] } }
 }
