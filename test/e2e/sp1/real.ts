@@ -1,5 +1,6 @@
-/** Two nodes prove a batch of geth each with SP1, one merges both, and L1 verifies the Groth16 proof. */
+/** Two nodes prove a batch of geth under Amsterdam each with SP1, one merges both, and L1 verifies the Groth16 proof. */
 import { Schema } from "effect"
+import assert from "node:assert/strict"
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -21,6 +22,7 @@ const [proofs, nodeTimes] = [join(kept, "proofs"), join(kept, "nodes")]
 /** Each block of geth is a batch. Turns and lateness are as long as provers with two cores need. */
 const rollupChanges = {
   blockTime: "1 second",
+  blockGas: 11_500_000,
   checkpointInterval: 2,
   settling: { blocksPerUpdate: 2, maxBlocks: 2 },
   parameters: { turnLength: "2 hours", targetLag: "6 hours" }
@@ -57,15 +59,24 @@ const saveUpdate = async ({ join: { stateUpdate }, l1, programs }, batches, veri
   return { fixture, gas: Number((await l1.getTransactionReceipt({ hash })).gasUsed) }
 }
 
+/** A transaction that ran out of gas would leave little to prove. */
+const assertSucceeded = async ({ client }) => {
+  for (const blockNumber of [1n, 2n, 3n]) {
+    const receipts = await client.getBlockReceipts({ blockNumber })
+    assert.ok(receipts.every(({ status }) => status === "success"), `a transaction of block ${blockNumber} has failed`)
+  }
+}
+
 const settle = async (rollup) => {
   const { geth, programs } = rollup
-  await geth.makeOnce(join(kept, "start.rlp"), [[{ data: await compile(join(evmExample, "Raffle.sol")) }]])
+  await geth.makeOnce(join(kept, "start.rlp"), [[{ data: await compile(join(evmExample, "Raffle.sol")), gas: 3_000_000n }]])
   const verifier = await createSp1Verifier(rollup)
   makeKeys(programs.at("keys"), "evm", "--genesis", programs.at("genesis.json"), "--sp1-verifier", verifier.address, "--circuit", circuit)
   await rollup.deploy(rollupChanges)
   await rollup.start({ l1BlockSeconds: 12, settling })
   say("geth makes two blocks, each with a transfer and a contract call")
   await geth.makeOnce(join(kept, "blocks.rlp"), [traffic(1), traffic(2)])
+  await assertSucceeded(geth)
   await awaitUpdate(rollup)
   return verifier
 }
@@ -95,5 +106,5 @@ export const realRun = () => {
     const credits = provers.flatMap(({ name, paid }) => paid.map(({ amount, kind }) => `${name} ${kind} ${amount}`))
     const nodesShare = nodeSeconds / (nodeSeconds + provingSeconds)
     return { bars, details: { steps, nodeSeconds, nodesShare, updateGas: gas, credits, complaints } }
-  })
+  }, { forks: { amsterdamTime: 0 } })
 }
