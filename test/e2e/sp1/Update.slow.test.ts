@@ -29,7 +29,7 @@ const live = (name, test) => it.live(name, () => Effect.gen(test).pipe(Effect.sc
 
 /** `recordedCodeHash` is the Keccak-256 of the code that the recorded verifier leaves on L1. */
 const runs = [
-  { name: "sp1", recordedCodeHash: "0x174b0704f11f84573e90d9f9fd4872161bcc0a235d09b52b9f89a9ebc97de965" },
+  { name: "sp1", recordedCodeHash: "0x6400b2fc90e4b175afe63dfcb76c28c5de98820fb0b66be47d557d9c4cd7eff5" },
   { name: "op-stack", recordedCodeHash: "0x64b3a949669207a09dbe343dec7a1a9d2f3e995216e591dd8aa9a4795e648e48" }
 ]
 

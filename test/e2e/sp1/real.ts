@@ -16,7 +16,7 @@ import { refusalBars } from "./refusals.ts"
 import { compile, evmExample, runEffect, withRollup } from "./Rollup.ts"
 import { build, count, makeKeys, say } from "./tools.ts"
 
-const [circuit, kept] = [join(build, "circuit"), join(build, "run")]
+const [circuit, kept] = [join(build, "circuit"), join(build, "run-amsterdam")]
 const [proofs, nodeTimes] = [join(kept, "proofs"), join(kept, "nodes")]
 
 /** Each block of geth is a batch. Turns and lateness are as long as provers with two cores need. */
