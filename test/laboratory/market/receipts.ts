@@ -47,7 +47,7 @@ export const groth16 = Effect.map(loadVerifyingKeys(devnetKeysDirectory), (keys)
   }
 })
 
-const ultrahonk = Effect.succeed({
+export const ultrahonk = Effect.succeed({
   verifier: acceptingAll(ultraHonkVerifier({ blockGates: 100_000 }, "0x")),
   prove: (blocks: number) => {
     const { bytes, mergers } = asIfMerged(blocks, { bytes: "0x000101" }, provers)

@@ -1,0 +1,121 @@
+// @module-tag realtime
+/**
+ * Measures the figures of `docs/reference/gas.md` on geth, because forge lacks Amsterdam.
+ * `laboratory/market/receipts.ts` names the stand-ins for proofs.
+ */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { expect, it } from "@effect/vitest"
+import { Array, Effect, Record } from "effect"
+import { checkpointOf, freshWorld, joinTurns, register, send } from "../../../bench/L1World.ts"
+import * as abis from "../../../src/chains/l1/contracts/abi.ts"
+import { l1Accounts, operatorAccount } from "../../../src/devnet/Chain.ts"
+import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
+import { encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
+import { marketOf } from "../../../src/laboratory/market/Market.ts"
+import { rootOf } from "../../../src/rollup/creation/Deploy.ts"
+import { settingOf } from "../../laboratory/market/markets.ts"
+import { groth16, headerOf, leavesOf, ultrahonk } from "../../laboratory/market/receipts.ts"
+import { hasGo } from "../../support/go.ts"
+import { startGeth } from "../geth/Geth.ts"
+import stored from "./receipts.json" with { type: "json" }
+
+const accounts = [0, 1, 2].map((index) => operatorAccount(index).account)
+const [leader] = accounts
+
+/** Led runs and a refund. A prover can flag, and get its bond back, after a second. */
+const parametersOf = (system, blocks) => {
+  const terms = { market: { highestBaseFee: "100 gwei", ledRuns: true }, settling: { blocksPerUpdate: blocks, maxBlocks: blocks } }
+  const { parameters } = marketOf(settingOf(1, { l1: { fork: "Amsterdam" } }, terms, system)).rollup
+  return { ...parameters, turnLength: 1, leaveDelay: 1, market: { ...parameters.market, signalIdle: 1 } }
+}
+
+const deployOn = Effect.fnUntraced(function*(geth, system, blocks) {
+  const { prove, verifier } = yield* system.merges ? ultrahonk : groth16
+  const world = yield* freshWorld("receipts", headerOf(0), 4, undefined, parametersOf(system, blocks), verifier, geth)
+  // An estimate repeats a hundred pairings many times, so the gas limit is fixed.
+  const callerOf = (name, abi) => (functionName, args = [], { account = leader, value } = {}) => {
+    return send(world, { address: world.deployment[name], abi, functionName, args, value, gas: 8_000_000n }, account)
+  }
+  const chain = [rootOf(headerOf(0))]
+  return {
+    chain,
+    prove,
+    world,
+    signal: callerOf("feeSignal", abis.feeSignalAbi),
+    bonds: callerOf("provers", abis.proverRegistryAbi),
+    state: callerOf("stateUpdate", abis.stateUpdateAbi),
+    vault: callerOf("vault", abis.rewardVaultAbi),
+    certify: (number) => {
+      chain.push(checkpointOf(chain.at(-1), headerOf(number)))
+      return register(world, chain.at(-1))
+    }
+  }
+})
+
+/** The turn-holder has proven all blocks of the last update again. */
+const proveAgain = Effect.fnUntraced(function*({ client }, { prove, state, world }, fromNumber, { from, leaves }) {
+  const filter = { address: world.deployment.stateUpdate, abi: abis.stateUpdateAbi, eventName: "RedundancyOpened" }
+  const events = yield* Effect.promise(() => client.getContractEvents({ ...filter, fromBlock: 0n }))
+  const { args: { holder, shares }, blockNumber } = events.at(-1)
+  const { timestamp: settledAt } = yield* Effect.promise(() => client.getBlock({ blockNumber }))
+  const transition = { from, fromNumber, system: 1, leaves, shares, holder, settledAt }
+  const redundancy = { transition, system: 1, provers: leaves.map(() => holder), ...prove(leaves.length, 0) }
+  const account = accounts.find(({ address }) => address === holder)
+  return yield* state("submitRedundant", [redundancy], { account })
+})
+
+const measure = Effect.fnUntraced(function*(geth, system, blocks) {
+  const rollup = yield* deployOn(geth, system, blocks)
+  const { bonds, certify, chain, prove, signal, state, vault, world } = rollup
+  const joined = yield* Effect.forEach(accounts, (account) => joinTurns(world, account))
+  const book = yield* state("book", [leader.address])
+
+  let tip = 0
+  const settleRun = Effect.fnUntraced(function*(headers) {
+    const [fromNumber, end] = [tip, tip += blocks]
+    const checkpoint = yield* certify(end + headers)
+    const payment = yield* vault("fund", [], { value: 10n ** 18n })
+    const deposit = yield* vault("fundSettlement", [], { value: 10n ** 18n })
+    const leaves = leavesOf(Array.range(fromNumber + 1, end))
+    const statement = { from: headerOf(fromNumber).hash, leaves, checkpoints: [encodeCheckpoint(chain.at(-1))] }
+    const sent = { ...statement, system: 1, submitter: leader.address, tooFew: 0, ...prove(blocks, headers) }
+    const update = yield* state("submit", [sent])
+    const lost = yield* state("submit", [sent])
+    const redundant = yield* proveAgain(geth, rollup, fromNumber, statement)
+    return { update, lost, redundant, checkpoint, payment, deposit }
+  })
+  // The first update pays for new storage.
+  yield* settleRun(0)
+  const { checkpoint, deposit, payment, ...updates } = yield* settleRun(0)
+  const { update: withAncestry } = yield* settleRun(4)
+
+  const flag = yield* signal("flag")
+  const claim = yield* vault("claim", [leader.address])
+  const leave = yield* bonds("deregister")
+  const withdraw = yield* bonds("withdraw", [leader.address])
+  const others = { register: joined.at(-1), book, flag, claim, leave, withdraw, checkpoint, payment, deposit }
+  return { updates: { ...updates, withAncestry }, others }
+})
+
+/** Signatures and times change a few bytes of each run. So a stored figure stays while it is within 1 percent. */
+const steady = (name, figures) =>
+  Record.map(figures, (gas, what) => {
+    const before = stored[name]?.[what]
+    return Math.abs(before / gas - 1) < 0.01 ? before : 100 * Math.round(gas / 100)
+  })
+
+it.live.skipIf(!hasGo)("the manual has the gas that geth charges under Amsterdam", () =>
+  Effect.gen(function*() {
+    const geth = yield* startGeth("Amsterdam")
+    for (const { address } of [l1Accounts.sequencer, ...accounts]) yield* geth.fund(address)
+    const measured = {}
+    for (const [name, system] of Object.entries({ Groth16: builtInSystems.groth16, merged: builtInSystems.ultrahonk })) {
+      for (const blocks of [8, 64]) {
+        const { others, updates } = yield* measure(geth, system, blocks)
+        measured.others ??= others
+        measured[`${name}, ${blocks}`] = updates
+      }
+    }
+    const text = JSON.stringify(Record.map(measured, (figures, name) => steady(name, figures)), undefined, 2)
+    yield* Effect.promise(() => expect(`${text}\n`).toMatchFileSnapshot("receipts.json"))
+  }).pipe(Effect.provide(NodeServices.layer)))
