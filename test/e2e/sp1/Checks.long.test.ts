@@ -27,6 +27,15 @@ describe.skipIf(!canBuildSp1())("check prover", () => {
       expect(stage.events("begin").slice(-4).map(({ mode }) => mode)).toEqual(["COMPRESSED", "COMPRESSED", "COMPRESSED", "GROTH16"])
     }))
 
+  it.live("passes with a manifest that was edited, and saved as UTF-16", () =>
+    Effect.gen(function*() {
+      const stage = yield* openStage()
+      const manifest = stage.at("keys/manifest.json")
+      const edited = fs.readFileSync(manifest, "utf8").replace(/\s*}\s*$/, ", // für alle\r\n}")
+      fs.writeFileSync(manifest, `\uFEFF${edited}`, "utf16le")
+      expect(check(stage)).toMatchObject({ status: 0 })
+    }))
+
   it.live("buys four proofs from a service, and none without a budget", () =>
     Effect.gen(function*() {
       const stage = yield* openStage()

@@ -1,7 +1,7 @@
 //! The files of a key folder that the command reads. `make_keys.rs` writes them.
 
 use crate::messages::Hex;
-use crate::{dry_run, evm, read, sp1};
+use crate::{dry_run, evm, json, read, sp1};
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 use statement::{Hash, Program, sha256};
@@ -47,8 +47,8 @@ const REMEDY: &str = "Get the key folder from the rollup again";
 
 impl KeyFolder {
     pub fn read(folder: &Path) -> Result<Self> {
-        let settings: Settings = json(&folder.join("sp1.json"))?;
-        let manifest: Manifest = json(&folder.join("manifest.json"))?;
+        let settings: Settings = read_json(&folder.join("sp1.json"))?;
+        let manifest: Manifest = read_json(&folder.join("manifest.json"))?;
         let Binary { elf, verifying_key } = binary(folder, "program", settings.program)?;
         let range = settings.range.map(|hash| binary(folder, "range", hash)).transpose()?;
         let rules = read(&folder.join("rules.bin"))?;
@@ -77,9 +77,7 @@ fn binary(folder: &Path, name: &str, hash: Hex<32>) -> Result<Binary> {
     Ok(Binary { elf, verifying_key: read(&folder.join(format!("{name}.vk")))? })
 }
 
-/// Operators edit the manifest's times and memory, and some editors begin a file with a mark.
-fn json<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T> {
+fn read_json<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T> {
     let bytes = read(path).context("this is no key folder of `lignum-sp1 keys`")?;
-    serde_json::from_slice(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes))
-        .with_context(|| format!("{} must be plain JSON in UTF-8", path.display()))
+    json::parse(&bytes).with_context(|| format!("cannot use {}", path.display()))
 }

@@ -5,6 +5,7 @@ mod dry_run;
 mod evm;
 mod genesis;
 mod gpu;
+mod json;
 mod key_folder;
 mod make_keys;
 mod memory;

@@ -1,5 +1,6 @@
 //! The file `schedule.json` of a key folder: the surcharges that it proposes for costly work.
 
+use crate::json;
 use crate::messages::Hex;
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
@@ -45,9 +46,8 @@ impl Schedule {
     }
 
     pub fn parse(file: &[u8]) -> Result<Self> {
-        let json = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
-        let schedule: Self = serde_json::from_slice(json)
-            .context(r#"it must be plain JSON, such as { "surcharges": { "MODEXP": 20 } }"#)?;
+        let schedule: Self = json::parse(file)
+            .context(r#"it must be JSON, such as { "surcharges": { "MODEXP": 20 } }"#)?;
         let rates = || schedule.surcharges.values();
         ensure!(
             rates().len() > 0 && rates().all(|rate| (1..=1_000_000).contains(rate)),

@@ -1,0 +1,22 @@
+//! Parses the files that people edit. lignum reads them too, so what it accepts must not stop a prover here.
+
+use anyhow::Result;
+use serde::de::DeserializeOwned;
+
+/// Takes UTF-8 and UTF-16, comments and trailing commas.
+pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
+    let mut text = decode(bytes).trim_start_matches('\u{feff}').to_owned();
+    json_strip_comments::strip(&mut text)?;
+    Ok(serde_json::from_str(&text)?)
+}
+
+/// UTF-16 begins with its byte order mark, or with a letter of ASCII, of which one byte is 0.
+fn decode(bytes: &[u8]) -> String {
+    let unit = match bytes {
+        [0xfe, 0xff, ..] | [0, ..] => u16::from_be_bytes,
+        [0xff, 0xfe, ..] | [_, 0, ..] => u16::from_le_bytes,
+        _ => return String::from_utf8_lossy(bytes).into_owned(),
+    };
+    let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
+    String::from_utf16_lossy(&units)
+}
