@@ -38,7 +38,9 @@ const readStatedSpeed = (folder: string, isMeasured: boolean): Effect.Effect<Par
 export const readSpeed = Effect.fnUntraced(function*(
   folder: string
 ): Effect.fn.Return<Partial<ProofSpeed>, never, FileSystem.FileSystem> {
-  const file = yield* Effect.orElseSucceed(readScheduleFile(folder), () => undefined)
+  const file = yield* Effect.catch(readScheduleFile(folder), ({ message }) => {
+    return Effect.as(Effect.logWarning(`the costliest batch is not judged: ${message}`), undefined)
+  })
   const measured = file?.costliest && { costliest: file.costliest, measuredRates: file.surcharges }
   return { ...yield* readStatedSpeed(folder, measured !== undefined), ...measured }
 })

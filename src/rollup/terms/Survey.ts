@@ -80,4 +80,4 @@ export const readPlan = (
     const workload = workloadOf(file, recent.traffic, yield* readSystem(keys), yield* readSpeed(keys), l1.fork)
     const terms = { ...file, checkpointInterval, parameters, settling }
     return { terms, account: file.l1, hasSource: true, schedule: source?.schedule, workload, ...l1, mindsGas: false }
-  }).pipe(Effect.orElseSucceed(() => undefined))
+  }).pipe(Effect.catch(({ message }) => Effect.as(Effect.logWarning(`there is no forecast: ${message}`), undefined)))
