@@ -52,6 +52,10 @@ const forOwners = (out: string): string =>
   `Once the Safe has executed it, run ${shellCommand("lignum", "decide", out)}. ` +
   "A governor that is not a Safe sends the one call in the file's `transactions` instead of importing it."
 
+const forKeys = (out: string): string =>
+  `To check the verifiers, run ${shellCommand("lignum", "review", out)} with --keys for the new key folder, ` +
+  "and for each earlier one."
+
 const proposalAt = Effect.fnUntraced(function*(out: string): FileStep<AnyProposal | undefined> {
   if (!(yield* (yield* FileSystem.FileSystem).exists(out))) return undefined
   return yield* Effect.mapError(readProposal(out), () => refuse(`${out} exists, and is no proposal. Choose another --out`))
@@ -164,6 +168,7 @@ const upgrade = Command.make(
         return Effect.fail(refuse("a successor is deployed from rollup.json. Pass it with --config"))
       return draftUpgrade({ ...files, config: files.config }, registry, resumeAt)
     })
+    if (named !== zeroAddress) toStderr(forKeys(flags.out))
   })
 ).pipe(
   Command.withDescription("Deploy and propose a successor for the edited `proofSystems` or `parameters`"),

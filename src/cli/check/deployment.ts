@@ -35,7 +35,8 @@ import { l1Flag } from "../urlFlags.ts"
 import { trialOf } from "../../rollup/refund/Refunds.ts"
 import { keptRules, statedRefund } from "../../rollup/deploy/RollupRefunds.ts"
 import { firstRulesOf, termsAt } from "../../domain/source/Terms.ts"
-import { incentiveRisks } from "../../rollup/config/Incentives.ts"
+import { incentiveRisks, type Risk } from "../../rollup/config/Incentives.ts"
+import { heldRunRisks } from "../../rollup/forecast/VoteTime.ts"
 import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
 import { findRollupFile } from "../rollupFile.ts"
 import { withSentences } from "../log.ts"
@@ -76,7 +77,9 @@ const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Op
   const client = l1Client.reader
   const { fundRules, office } = yield* Effect.promise(() => readOffice(client, deployment))
   const kept = rollup && fundRules && { ...keptRules(rollup, fundRules), ...statedRefund(rollup, fundRules) }
-  const terms = rollup === undefined ? joined : withChangedRules(rollup.file, kept ?? {})
+  const ofTeam = rollup && withChangedRules(rollup.file, kept ?? {})
+  const terms = ofTeam ?? joined
+  const risks = ofTeam === undefined ? [] : [...heldRunRisks(ofTeam, rollup.speed.encodeTime)]
   const keys = validators && concat(validators.map(({ publicKey }) => publicKey))
   const described = configured?.expected ?? { validators: keys, contracts: yield* compiledContracts }
   const expected: Expected = { ...described, parameters: terms?.parameters, office }
@@ -85,7 +88,7 @@ const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Op
   const built = rollup?.contracts.verifiers ?? []
   const start = source && joined?.price && genesisBatch(source.start, joined.price.floor).header
   const checkpointInterval = terms?.checkpointInterval
-  return { l1Client, client, deployment, expected, fundRules, stated, plannedFork, built, start, checkpointInterval }
+  return { l1Client, client, deployment, expected, fundRules, stated, plannedFork, built, start, checkpointInterval, risks }
 })
 
 const refundCheck = (rollup: GapOptions & { readonly expected: Expected }, url: string): Check => {
@@ -143,6 +146,10 @@ const marketCheck = (client: PublicClient, { vault }: Deployment): Check => ({
   })
 })
 
+const riskCheck = ({ cure, problem, subject }: Omit<Risk, "values">): Check => {
+  return { subject, look: Effect.void, caution: Effect.succeed({ problem, cure }) }
+}
+
 /** Judges the newest terms, and the parameters in `join.json`, because `rollup.json` may be a draft. `addresses.json` has neither. */
 const incentiveChecks = Effect.fnUntraced(function*(
   file: string
@@ -153,7 +160,7 @@ const incentiveChecks = Effect.fnUntraced(function*(
   const risks = [...incentiveRisks(join.rollup.parameters, termsAt(firstRulesOf(join), changes, Infinity))]
   // Provers need no terms.json, so they usually see the terms of the deployment.
   const hint = changes.length > 0 ? "" : " If the team has changed the terms, put its terms.json beside join.json."
-  return risks.map(({ cure, problem, subject }) => ({ subject, look: Effect.void, caution: Effect.succeed({ problem, cure: cure + hint }) }))
+  return risks.map((risk) => riskCheck({ ...risk, cure: risk.cure + hint }))
 }, Effect.catch(({ message }) => Effect.succeed([{ subject: "the incentives", look: new Unchecked({ reason: message }) }])))
 
 /** What is not checked, because the files do not say what L1 should have. */
@@ -224,7 +231,8 @@ export const checkDeployment = Command.make(
     checks.push(...yield* timelockChecks(client, deployment))
     const funds = fundsOf(client, deployment)
     const money = asProver ? yield* asRemark(funds) : checkOf(funds)
-    const market = isDevelopmentChain(deployment.chainId) ? [] : [marketCheck(client, deployment)]
+    const isPublic = !isDevelopmentChain(deployment.chainId)
+    const market = isPublic ? [marketCheck(client, deployment), ...rollup.risks.map(riskCheck)] : []
     const refund = fundRules === undefined ? [] : [refundCheck(rollup, l1)]
     const incentives = yield* incentiveChecks(file)
     yield* report("docs/rollup/deployment.md", [...checks, money, ...market, ...refund, ...incentives, ...uncheckedIn(expected)], json).pipe(

@@ -25,7 +25,7 @@ import { type CreatedContract, sourcesOf, writeExplorerFiles } from "../deploy/E
 import { leadWarnings } from "../deploy/MarketSummary.ts"
 import { rehearse } from "../deploy/Rehearsal.ts"
 import { refuseOtherLedger, scheduleWarnings } from "../deploy/SourceTerms.ts"
-import { heldRunWarnings } from "../forecast/VoteTime.ts"
+import { heldRunRisks } from "../forecast/VoteTime.ts"
 import { withSuccessorRefunds } from "./SuccessorRefunds.ts"
 import { readTermsIfAny, termsBeside } from "../terms/TermsFile.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
@@ -143,8 +143,8 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const terms = termsAt(firstRulesOf(join), changes, Infinity)
   const unsafe = join.source === undefined ? [] : upgradeWarnings(rollup.file.parameters, terms)
   const { file, speed: { encodeTime } } = rollup
-  const ofLedRuns = [...leadWarnings(file, encodeTime), ...heldRunWarnings(file, encodeTime)]
-  for (const warning of [...ofLedRuns, ...unsafe]) yield* Effect.logWarning(warning)
+  const ofHeldRuns = Array.from(heldRunRisks(file, encodeTime), ({ cure, problem }) => `${problem}. ${cure}`)
+  for (const warning of [...leadWarnings(file, encodeTime), ...ofHeldRuns, ...unsafe]) yield* Effect.logWarning(warning)
   return rollup
 })
 

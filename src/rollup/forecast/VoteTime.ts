@@ -10,6 +10,7 @@ import { fitsTakeover, takeoverTime } from "../../domain/settling/Takeover.ts"
 import { assumedSpeed } from "../../domain/source/Sizing.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
+import type { Risk } from "../config/Incentives.ts"
 import { withChangedRules } from "../config/MarketTerms.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 
@@ -75,15 +76,19 @@ const longestLead = (terms: RollupTerms, encodeTime: number): number | undefined
 }
 
 /** An upgrade can introduce led runs, lengthen their lead time, or bring a slower proof, but keeps `signalIdle`. */
-export function* heldRunWarnings(terms: RollupTerms, encodeTime: number = assumedSpeed.encodeTime): Generator<string> {
+export function* heldRunRisks(
+  terms: RollupTerms,
+  encodeTime: number = assumedSpeed.encodeTime
+): Generator<Omit<Risk, "values">> {
   const { leadTime, signalIdle } = rulesOf(terms.parameters)
   if (!leadTime || signalIdle === 0 || fitsTakeover(terms.parameters, encodeTime)) return
   const minutes = longestLead(terms, encodeTime)
   const cure = minutes === undefined
     ? "No lead time prevents that, so only the price ceiling protects you: see docs/rollup/terms.md"
-    : `Write \`market.leadTime\` "${minutes} minutes" into rollup.json, and propose the upgrade again`
-  yield `price flags count after ${spanText(1_000 * signalIdle)}, which may be before rivals can settle a run that its ` +
-    `leader holds back. So an operator with two bonds can vote the price up. ${cure}`
+    : `Write \`market.leadTime\` "${minutes} minutes" into rollup.json, and run \`lignum propose upgrade\``
+  const problem = `price flags count after ${spanText(1_000 * signalIdle)}, which may be before rivals can settle a run ` +
+    "that its leader holds back. So an operator with two bonds can vote the price up"
+  yield { subject: "the lead time", problem, cure: `${cure}.` }
 }
 
 /**

@@ -81,7 +81,8 @@ const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office
     : []
   if (folder === undefined) {
     if (isStated && systems.includes(system)) {
-      return ofVerifier("fault", `${which} has other keys than your folder for ${system}`)
+      const ifEarlier = "If that folder is from before an upgrade, pass the present one with --keys, too"
+      return ofVerifier("fault", `${which} has other keys than your folder for ${system}. ${ifEarlier}`)
     }
     return [...lax, ...ofVerifier("unchecked", `you gave no key folder for ${which}. Pass it with --keys`)]
   }

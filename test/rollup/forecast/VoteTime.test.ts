@@ -4,7 +4,7 @@ import { configured } from "../../../bench/market/configured.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { withChangedRules } from "../../../src/rollup/config/MarketTerms.ts"
-import { heldRunWarnings, idleWarnings, proposeIdle, voteFacts, withIdle } from "../../../src/rollup/forecast/VoteTime.ts"
+import { heldRunRisks, idleWarnings, proposeIdle, voteFacts, withIdle } from "../../../src/rollup/forecast/VoteTime.ts"
 
 const withoutIdle = (ledRuns) => {
   const setting = configured(usualSetting(1), ledRuns)
@@ -31,7 +31,7 @@ it("a very slow proof gets a warning, and no value that would stop honest votes"
   expect(warningOf(withIdle(led, proposed), 600)).toContain("make the proof for L1 faster")
 })
 
-const upgradeWarningOf = (terms, seconds = 60) => [...heldRunWarnings(terms, 1_000 * seconds)].join()
+const upgradeWarningOf = (terms, seconds = 60) => Array.from(heldRunRisks(terms, 1_000 * seconds), ({ cure }) => cure).join()
 
 it("an upgrade that keeps the default signalIdle names the lead time that suffices", () => {
   expect(upgradeWarningOf(led)).toContain("`market.leadTime` \"17 minutes\"")

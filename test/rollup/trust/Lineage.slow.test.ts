@@ -176,7 +176,7 @@ governed("an honest upgrade is checked by its record and by both key folders", a
   await ok(deploying)
   await expectCheck(0, "the verifiers' code", "^unchecked: you gave no key folder", ["keys-2"])
   await expectCheck(0, "the verifiers' code", "^ok", ["keys-1", "keys-2"])
-  await expectCheck(2, "the verifiers' code", "^missing: .*other keys than your folder", ["keys-1"])
+  await expectCheck(2, "the verifiers' code", "^missing: .*other keys than your folder.*pass the present one", ["keys-1"])
   await expectCheck(0, "their creation", "^ok", [])
   writeFileSync(at("successors.json"), "[{")
   await expectCheck(0, "their creation", "^unchecked: the creation of StateUpdate .*successors.json", [])
