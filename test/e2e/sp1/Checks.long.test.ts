@@ -31,7 +31,7 @@ describe.skipIf(!canBuildSp1())("check prover", () => {
     Effect.gen(function*() {
       const stage = yield* openStage()
       const manifest = stage.at("keys/manifest.json")
-      const edited = fs.readFileSync(manifest, "utf8").replace(/\s*}\s*$/, ", // für alle\r\n}")
+      const edited = fs.readFileSync(manifest, "utf8").replace(/\s*}\s*$/, ",\u00A0// für alle\r}")
       fs.writeFileSync(manifest, `\uFEFF${edited}`, "utf16le")
       expect(check(stage)).toMatchObject({ status: 0 })
     }))

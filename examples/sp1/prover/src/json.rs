@@ -3,11 +3,19 @@
 use anyhow::Result;
 use serde::de::DeserializeOwned;
 
-/// Takes UTF-8 and UTF-16, comments and trailing commas.
+/// Takes UTF-8 and UTF-16, comments, trailing commas, and the spaces of a text that was copied from a web page.
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
-    let mut text = decode(bytes).trim_start_matches('\u{feff}').to_owned();
+    let mut text: String = decode(bytes).replace("\r\n", "\n").chars().map(plain_space).collect();
     json_strip_comments::strip(&mut text)?;
     Ok(serde_json::from_str(&text)?)
+}
+
+fn plain_space(character: char) -> char {
+    match character {
+        '\r' | '\n' => '\n',
+        _ if character.is_whitespace() || character == '\u{feff}' => ' ',
+        _ => character,
+    }
 }
 
 /// UTF-16 begins with its byte order mark, or with a letter of ASCII, of which one byte is 0.
