@@ -11,12 +11,16 @@ import * as abis from "../../../src/chains/l1/contracts/abi.ts"
 import { l1Accounts, operatorAccount } from "../../../src/devnet/Chain.ts"
 import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
 import { encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
+import { provePossession, validatorKeyPairFrom } from "../../../src/domain/QuorumCertificate.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { rootOf } from "../../../src/rollup/creation/Deploy.ts"
 import { settingOf } from "../../laboratory/market/markets.ts"
 import { groth16, headerOf, leavesOf, ultrahonk } from "../../laboratory/market/receipts.ts"
+import { commandsIn, entries } from "../../rollup/deciding.ts"
+import { account, settingOn } from "../../rollup/deploying.ts"
 import { hasGo } from "../../support/go.ts"
 import { startGeth } from "../geth/Geth.ts"
+import { sentBy } from "../geth/wholeLife.ts"
 import stored from "./receipts.json" with { type: "json" }
 
 const accounts = [0, 1, 2].map((index) => operatorAccount(index).account)
@@ -33,8 +37,8 @@ const deployOn = Effect.fnUntraced(function*(geth, system, blocks) {
   const { prove, verifier } = yield* system.merges ? ultrahonk : groth16
   const world = yield* freshWorld("receipts", headerOf(0), 4, undefined, parametersOf(system, blocks), verifier, geth)
   // An estimate repeats a hundred pairings many times, so the gas limit is fixed.
-  const callerOf = (name, abi) => (functionName, args = [], { account = leader, value } = {}) => {
-    return send(world, { address: world.deployment[name], abi, functionName, args, value, gas: 8_000_000n }, account)
+  const callerOf = (name, abi) => (functionName, args = [], { sender = leader, value } = {}) => {
+    return send(world, { address: world.deployment[name], abi, functionName, args, value, gas: 8_000_000n }, sender)
   }
   const chain = [rootOf(headerOf(0))]
   return {
@@ -60,14 +64,13 @@ const proveAgain = Effect.fnUntraced(function*({ client }, { prove, state, world
   const { timestamp: settledAt } = yield* Effect.promise(() => client.getBlock({ blockNumber }))
   const transition = { from, fromNumber, system: 1, leaves, shares, holder, settledAt }
   const redundancy = { transition, system: 1, provers: leaves.map(() => holder), ...prove(leaves.length, 0) }
-  const account = accounts.find(({ address }) => address === holder)
-  return yield* state("submitRedundant", [redundancy], { account })
+  return yield* state("submitRedundant", [redundancy], { sender: accounts.find(({ address }) => address === holder) })
 })
 
 const measure = Effect.fnUntraced(function*(geth, system, blocks) {
   const rollup = yield* deployOn(geth, system, blocks)
   const { bonds, certify, chain, prove, signal, state, vault, world } = rollup
-  const joined = yield* Effect.forEach(accounts, (account) => joinTurns(world, account))
+  const joined = yield* Effect.forEach(accounts, (each) => joinTurns(world, each))
   const book = yield* state("book", [leader.address])
 
   let tip = 0
@@ -97,6 +100,21 @@ const measure = Effect.fnUntraced(function*(geth, system, blocks) {
   return { updates: { ...updates, withAncestry }, others }
 })
 
+/** By the manual's commands, so that a limit on a transaction's gas would show. */
+const handOver = Effect.fnUntraced(function*(geth, count) {
+  const its = yield* settingOn(geth)
+  const { deploying, ok, pass, program } = commandsIn(its)
+  const validators = Array.makeBy(count, (i) => validatorKeyPairFrom(`next ${i}`)).map((pair, i) => {
+    return { publicKey: pair.publicKey, possession: provePossession(pair), url: `http://127.0.0.1:${9_100 + i}` }
+  })
+  its.configure({ proofSystems: program(1), validators: [entries[0]] })
+  yield* Effect.promise(() => ok(deploying))
+  its.configure({ proofSystems: program(1), validators })
+  const fromBlock = yield* Effect.promise(() => geth.client.getBlockNumber())
+  yield* Effect.promise(() => pass("hand-over"))
+  return Number((yield* sentBy(geth.client, account.address, fromBlock)).at(-1).receipt.gasUsed)
+})
+
 /** Signatures and times change a few bytes of each run. So a stored figure stays while it is within 1 percent. */
 const steady = (name, figures) =>
   Record.map(figures, (gas, what) => {
@@ -107,7 +125,7 @@ const steady = (name, figures) =>
 it.live.skipIf(!hasGo)("the manual has the gas that geth charges under Amsterdam", () =>
   Effect.gen(function*() {
     const geth = yield* startGeth("Amsterdam")
-    for (const { address } of [l1Accounts.sequencer, ...accounts]) yield* geth.fund(address)
+    for (const { address } of [account, l1Accounts.sequencer, ...accounts]) yield* geth.fund(address)
     const measured = {}
     for (const [name, system] of Object.entries({ Groth16: builtInSystems.groth16, merged: builtInSystems.ultrahonk })) {
       for (const blocks of [8, 64]) {
@@ -116,6 +134,7 @@ it.live.skipIf(!hasGo)("the manual has the gas that geth charges under Amsterdam
         measured[`${name}, ${blocks}`] = updates
       }
     }
+    measured.others.handOver = yield* handOver(geth, 64)
     const text = JSON.stringify(Record.map(measured, (figures, name) => steady(name, figures)), undefined, 2)
     yield* Effect.promise(() => expect(`${text}\n`).toMatchFileSnapshot("receipts.json"))
   }).pipe(Effect.provide(NodeServices.layer)))

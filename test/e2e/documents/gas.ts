@@ -48,12 +48,12 @@ const provers = {
 const rollups = {
   "a checkpoint, signed by 3 of 4 validators": others.checkpoint,
   "pay its prover fees": others.payment,
-  "a deposit in the settlement fund": others.deposit
+  "a deposit in the settlement fund": others.deposit,
+  "a hand-over to 64 validators": others.handOver
 }
 
 const rare = () => ({
   "a checkpoint, signed by 43 of 64 validators": registry("register, 43 of 64 validators"),
-  "a hand-over to 64 validators": registry("hand over to 64 validators"),
   "a deposit that pays 16 debts": snapshot("RewardVault")("fund, 16 debts"),
   "announce a revert": snapshot("Revert")("announce a revert"),
   "revert": snapshot("Revert")("revert"),
