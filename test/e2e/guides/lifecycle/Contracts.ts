@@ -33,6 +33,8 @@ export class Contracts {
   /** All figures are of one L1 block. `held` is what the vault has beside the provers' credits. */
   async books() {
     const at = { blockNumber: await this.client.getBlockNumber() }
+    // While anvil mines, it answers for its newest block with the state of the next one.
+    await this.client.mine({ blocks: 1, interval: 0 })
     const { address, getEvents, read } = this.vault
     const sum = async (amounts) => (await Promise.all(amounts)).reduce((total, amount) => total + amount, 0n)
     const accounts = new Set((await getEvents.Credited({}, { fromBlock: 0n })).map(({ args }) => args.account))
