@@ -79,7 +79,7 @@ const readExpected = Effect.fnUntraced(function*(file: string, config: Option.Op
   const kept = rollup && fundRules && { ...keptRules(rollup, fundRules), ...statedRefund(rollup, fundRules) }
   const ofTeam = rollup && withChangedRules(rollup.file, kept ?? {})
   const terms = ofTeam ?? joined
-  const risks = ofTeam === undefined ? [] : [...heldRunRisks(ofTeam, rollup.speed.encodeTime)]
+  const risks = ofTeam === undefined ? [] : [...heldRunRisks(ofTeam, rollup?.speed.encodeTime)]
   const keys = validators && concat(validators.map(({ publicKey }) => publicKey))
   const described = configured?.expected ?? { validators: keys, contracts: yield* compiledContracts }
   const expected: Expected = { ...described, parameters: terms?.parameters, office }
