@@ -55,6 +55,8 @@ export interface Rig extends Surroundings, SyntheticLedger, Settlements {
   readonly rollup: DeployedRollup
   /** Registers and starts more nodes. Each connects to all earlier ones. Waits until they run. */
   readonly startNodes: (count: number, options?: NodeOptions) => Effect.Effect<ReadonlyArray<RigNode>>
+  /** Registers a prover, and returns the effect that starts its node like `startNodes`. */
+  readonly prepareNode: (options?: NodeOptions) => Effect.Effect<Effect.Effect<RigNode>>
   /** Starts a node again after its `stop`, with the same data. */
   readonly restart: (node: RigNode) => Effect.Effect<RigNode>
   /** Waits until a condition holds. Dies after `within` (default 5 minutes), with the nodes' last warnings. */
@@ -175,6 +177,7 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
           Effect.replicateEffect(addProver(options), count),
           (added) => Effect.forEach(added, launch, { concurrency: "unbounded" })
         ),
+      prepareNode: (options = {}) => Effect.map(addProver(options), launch),
       restart: (node) => launch(provers.find(({ multiaddress }) => multiaddress === node.multiaddress)!),
       until,
       acquainted: Effect.suspend(() => Effect.forEach(nodes.values(), meetsAll, { discard: true })),

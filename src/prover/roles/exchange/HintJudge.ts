@@ -51,8 +51,9 @@ export const makeHintJudge = (
   return Effect.fn("HintJudge.judge")(function*(hint: HintMessage): Effect.fn.Return<Verdict> {
     const { atoms, capacity, expiresAt, issuedAt, prover } = hint
     if (atoms.length > capacity || expiresAt <= issuedAt || expiresAt - issuedAt > maxHintTime) return "reject"
-    // The registration may not have reached this node's L1 provider yet.
-    if (!isRegistered(prover)) return "useless"
+    // The peer is not at fault if this node is still reading L1, or if its provider lags. A penalty would stop no
+    // attacker either, because an old hint of a registered prover is as cheap to send. The allowance limits both.
+    if (!isRegistered(prover)) return "ignore"
     const now = yield* Clock.currentTimeMillis
     // This node's clock has been set back. The hints from before would silence the prover until their time comes again.
     if ((heard.get(prover)?.issuedAt ?? now) > now + maxSkew) heard.delete(prover)

@@ -262,15 +262,14 @@ describe("OC-1: liars among honest nodes", () => {
 
       const stranger = yield* barePeer
       yield* stranger.dial(reader.gossip)
-      const unregistered = yield* costUntilCutOff(
-        "hints of nobody",
-        reader,
-        stranger,
-        Effect.gen(function*() {
-          for (let n = 0; n < 200; n++) yield* stranger.publish(hintOf(99, all, Date.now() + n))
-        })
-      )
-      assert.isAtMost(unregistered.cutOff.judged, 60)
+      // The reader may lack a registration that its peers know, so only the allowance ends these. It checks no signature.
+      const ofNobody = signerOf(99).sign({ capacity: 1, atoms: [], ...times(Date.now()) })
+      const unsigned = (n: number) => messageFrame(messageCodec.encode(new Hint({ ...ofNobody, expiresAt: ofNobody.expiresAt + n })))
+      const hints = flood(stranger, reader.gossip, () => Array.from({ length: 4 * defaultScores.messages.burst }, (_, n) => unsigned(n)))
+      const unregistered = yield* costUntilCutOff("hints of nobody", reader, stranger, hints)
+      assert.match(unregistered.cutOff.reason, /allowance of messages/)
+      assert.strictEqual(unregistered.cutOff.rejected, 0)
+      assert.isAtMost(unregistered.cutOff.judged, 2 * defaultScores.messages.burst)
       yield* assertUnharmed(prover, reader)
     }))
 

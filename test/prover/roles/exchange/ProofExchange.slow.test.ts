@@ -1,6 +1,6 @@
 /** Whole nodes that exchange proofs over a network in memory, in virtual time. */
 import { assert, describe } from "@effect/vitest"
-import { Clock, Context, Duration, Effect, Layer, Option, Redacted, Ref, Stream } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Option, Redacted, Ref, Result, Stream } from "effect"
 import { pad } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { BlockNumber } from "../../../../src/domain/Amount.ts"
@@ -14,8 +14,11 @@ import { TreePlanner } from "../../../../src/prover/roles/planner/TreePlanner.ts
 import { ProofExchange } from "../../../../src/prover/roles/exchange/ProofExchange.ts"
 import { makeOperator } from "../../../laboratory/simulation/EagerOperator.ts"
 import { layer, type Operator } from "../../../../src/laboratory/Simulation.ts"
+import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
+import { execute } from "../../../../src/laboratory/ModelExecution.ts"
 import { ModelLedger } from "../../../../src/laboratory/ModelLedger.ts"
 import { flipBit, withBytes } from "../../../proofs/fixture.ts"
+import { strangersProof } from "../model.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 
 const domain = { chainId: 1n, stateUpdate: toAddress(pad("0x77", { size: 20 })) }
@@ -42,8 +45,8 @@ const wrongBy = (clock: Clock.Clock, error: Duration.Duration): Clock.Clock => (
   currentTimeMillis: Effect.map(clock.currentTimeMillis, (now) => now + Duration.toMillis(error))
 })
 
-/** An operator with its place in the network; it is started. */
-const start = Effect.fnUntraced(function*(
+/** An operator with its place in the network, and the effect that starts it. */
+const prepare = Effect.fnUntraced(function*(
   number: number,
   provingTime: Duration.Duration,
   strategy: StrategyName = "greedy",
@@ -61,12 +64,14 @@ const start = Effect.fnUntraced(function*(
     l1Poll: "1 second"
   }).pipe(Effect.provideService(Clock.Clock, clock))
   const gossip = yield* Effect.provideService(join(name), Clock.Clock, clock)
-  yield* operator.start.pipe(
+  const start = operator.start.pipe(
     Effect.provideService(ProofGossip, gossip),
     Effect.provideService(HintSigner, makeHintSigner(domain, Redacted.make(keys[number - 1]!)))
   )
-  return { ...operator, gossip }
+  return { ...operator, gossip, start }
 })
+
+const start = (...settings: Parameters<typeof prepare>) => Effect.tap(prepare(...settings), (node) => node.start)
 
 const viewOf = ({ roles }: Pick<Operator, "roles">) =>
   Effect.orDie(Effect.flatMap(Stream.runHead(Context.get(roles, ProofExchange).changes()), Effect.fromOption))
@@ -256,5 +261,56 @@ describe("OC-1: nodes that exchange proofs", () => {
       for (const proof of known) yield* shout("honest", messageCodec.encode(proofMessage(withBytes(proof, flipBit(proof.bytes, 1)))))
       yield* pass(5)
       assert.strictEqual((yield* viewOf(reader)).gossip.counters.useless, 0)
+    }).pipe(Effect.provide(world())))
+})
+
+describe("OC-1: a node that lags blames no peer", () => {
+  const standingOf = (node) => Effect.map(viewOf(node), ({ gossip }) => [gossip.pointsLost, gossip.cutOff])
+  const heardBy = ({ roles }) =>
+    Effect.map(Stream.runHead(Context.get(roles, TreePlanner).changes()), (view) => Option.getOrThrow(view).provers.map(({ prover }) => prover))
+
+  virtual("while it reads L1 for the first time", () =>
+    Effect.gen(function*() {
+      for (const number of [1, 2, 3]) yield* start(number, slow)
+      const reader = yield* prepare(4, slow, "rendezvous")
+      yield* Ref.set(reader.line.cut, true)
+      yield* reader.start
+      yield* pass(1_200)
+      yield* Ref.set(reader.line.cut, false)
+      yield* pass(90)
+      assert.deepStrictEqual(yield* standingOf(reader), [0, []])
+      assert.sameMembers(yield* heardBy(reader), [...accounts])
+    }).pipe(Effect.provide(world({}, 4))))
+
+  virtual("while its provider lacks a new prover's registration", () =>
+    Effect.gen(function*() {
+      const reader = yield* start(1, slow, "rendezvous")
+      yield* pass(10)
+      yield* Ref.set(reader.line.cut, true)
+      const block = { timestamp: 0n, baseFee: 0n }
+      yield* (yield* ModelChain).amend((state) => Result.getOrThrow(execute(state, { kind: "join" }, accounts[1], block, () => false)))
+      yield* start(2, slow)
+      yield* pass(1_200)
+      assert.deepStrictEqual(yield* heardBy(reader), accounts.slice(0, 1), "the hints do not count yet")
+      yield* Ref.set(reader.line.cut, false)
+      yield* pass(90)
+      assert.deepStrictEqual(yield* standingOf(reader), [0, []])
+      assert.sameMembers(yield* heardBy(reader), accounts.slice(0, 2))
+    }).pipe(Effect.provide(world({}, 1))))
+
+  virtual("while it reads the ledger again", () =>
+    Effect.gen(function*() {
+      const [ledger, { shout }] = [yield* ModelLedger, yield* MemoryNetwork]
+      const reader = yield* start(1, slow)
+      yield* pass(65)
+      yield* Ref.set(ledger.sick, true)
+      // The planner starts over when a stored proof is deleted, and when L1 drops an update.
+      yield* reader.store.dropProofs([])
+      yield* pass(1)
+      const proof = strangersProof(3, yield* ledger.rollup)
+      yield* shout("honest", messageCodec.encode(proofMessage(proof)))
+      yield* pass(1)
+      assert.strictEqual((yield* viewOf(reader)).gossip.counters.received, 1)
+      assert.deepStrictEqual(yield* standingOf(reader), [0, []])
     }).pipe(Effect.provide(world())))
 })
