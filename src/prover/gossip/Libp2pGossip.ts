@@ -7,7 +7,7 @@
 import { TopicValidatorResult } from "@libp2p/gossipsub"
 import type { Connection, Stream } from "@libp2p/interface"
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
-import { Clock, Effect, FiberSet, Layer, Schema, type Scope, Semaphore } from "effect"
+import { Clock, Effect, FiberSet, Latch, Layer, Schema, type Scope, Semaphore } from "effect"
 import { runForEach } from "effect/Stream"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { AddressBook } from "./discovery/AddressBook.ts"
@@ -59,6 +59,8 @@ const lookupsAtOnce = 4
  * few attackers could use all of this node's time.
  */
 const strangersPause = "25 millis"
+/** How long a request for a file waits for a role that restarts. The peer blames this node for each file that it misses. */
+const restartTime = "3 seconds"
 /** Time limit for closing the connections. */
 const stopTime = "3 seconds"
 
@@ -157,10 +159,12 @@ export const make = Effect.fnUntraced(function*(
   const lookUp = (id: PeerId, lookup: ReturnType<Answer>) =>
     reception.scores.hasMerits(id) ? lookups.withPermit(lookup) : strangersLookup.withPermit(Effect.andThen(Effect.sleep(strangersPause), lookup))
   let fileAnswer: FileAnswer | undefined
+  const servesFiles = yield* Latch.make()
+  const loadFile: FileAnswer = (id) => Effect.suspend(() => fileAnswer?.(id) ?? Effect.succeedNone)
   const files = yield* FileServer.make({
     scores: reception.scores,
     times,
-    load: (id) => fileAnswer?.(id) ?? Effect.succeedNone,
+    load: (id) => Effect.andThen(Effect.timeoutOption(servesFiles.await, restartTime), loadFile(id)),
     isKnown: (peer) => hooks.isPreferred(peer) || reception.scores.hasMerits(peer)
   })
 
@@ -196,7 +200,7 @@ export const make = Effect.fnUntraced(function*(
     yield* handle(
       protocol,
       { maxInboundStreams: 10, maxOutboundStreams: 10 },
-      (stream, _id, onBytes, connection) => fileAnswer && files.answerOn(stream, connection, onBytes)
+      (stream, _id, onBytes, connection) => files.answerOn(stream, connection, onBytes)
     )
   }
   yield* handle(peersProtocol, { maxInboundStreams: 2, maxOutboundStreams: 2 }, (stream, id, onBytes) => exchange.answerOn(stream, id, onBytes))
@@ -231,10 +235,12 @@ export const make = Effect.fnUntraced(function*(
     serveFiles: (one) =>
       Effect.suspend(() => {
         fileAnswer = one
-        return Effect.never
+        return Effect.andThen(servesFiles.open, Effect.never)
       }).pipe(
         Effect.ensuring(Effect.sync(() => {
-          if (fileAnswer === one) fileAnswer = undefined
+          if (fileAnswer !== one) return
+          fileAnswer = undefined
+          servesFiles.closeUnsafe()
         }))
       ),
     fetch: (request, judge) => Effect.suspend(() => fetchFrom(peers(), reception, askPeer, request, judge)),

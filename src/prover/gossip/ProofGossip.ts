@@ -17,8 +17,8 @@ export type PeerId = typeof PeerId.Type
  * The result of validating a message:
  *
  * - `accept`: it is valid and new. It is relayed, and its sender earns merit.
- * - `ignore`: it is not needed now, but its sender is not to blame. It may be late, or ahead of this node's ledger.
- * - `useless`: it is not needed, and honest peers rarely send such messages. It is a known proof, or one of another chain.
+ * - `ignore`: it is not needed now, but its sender is not to blame. It may be late, or this node may lag.
+ * - `useless`: it is not needed, and honest peers rarely send such messages. A second version of a known proof is one.
  * - `reject`: it is invalid. Honest peers never relay invalid messages, so the sender is at fault (OC-1).
  */
 export type Verdict = "accept" | "ignore" | "useless" | "reject"

@@ -13,10 +13,11 @@ export const expectSharing = Effect.fnUntraced(function*(checkout: string) {
   const rig = yield* startRig({ prover: devnetKeysDirectory, rollup })
   // On a busy machine, the usual patience ends before the last proof, and a node sends a smaller update.
   const config = { settling: { profitableOnly: false, patience: "15 minutes" } }
-  // Up to 0.7.0, a node blames a peer for the hint of a prover whose registration it has not read yet. So both register
-  // first, and the old node has read L1 before the new one starts: it has no state until then.
-  const prepared = [yield* rig.prepareNode({ config, checkout }), yield* rig.prepareNode({ config })]
-  const nodes = yield* Effect.forEach(prepared, (start) => Effect.tap(start, ({ state }) => state))
+  const [startOld, startNew] = [yield* rig.prepareNode({ config, checkout }), yield* rig.prepareNode({ config })]
+  const old = yield* startOld
+  // Up to 0.7.0, a node blames a peer for the hint of a prover whose registration it has not read yet.
+  yield* rig.until("the old node knows both provers", Effect.map(old.state, ({ peers }) => peers?.registered.length === 2))
+  const nodes = [old, yield* startNew]
   yield* rig.until("both run", Effect.sync(() => nodes.every(({ log }) => log.some(({ code }) => code === "NodeRunning"))))
   const peersOfEach = Effect.forEach(nodes, ({ state }) => Effect.map(state, ({ peers }) => peers?.connected ?? []))
   yield* rig.until("they are connected", Effect.map(peersOfEach, (all) => all.every(({ length }) => length === 1)))

@@ -1,6 +1,6 @@
 // @module-tag realtime
 import { assert, describe } from "@effect/vitest"
-import { Effect, Exit, Scope } from "effect"
+import { Effect, Exit, Fiber, Option, Scope } from "effect"
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -9,8 +9,9 @@ import type { Connection, Startable, Stream } from "@libp2p/interface"
 import { multiaddr } from "@multiformats/multiaddr"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import { Proof } from "../../../src/domain/Proof.ts"
+import { describeFile } from "../../../src/proofs/ProofFiles.ts"
 import { fetchProtocol } from "../../../src/prover/gossip/libp2p/FetchProtocol.ts"
-import { fetchBeyond, proofMessage, requestCodec } from "../../../src/prover/gossip/Messages.ts"
+import { answers, fetchBeyond, proofMessage, requestCodec } from "../../../src/prover/gossip/Messages.ts"
 import { make } from "../../../src/prover/gossip/Libp2pGossip.ts"
 import { topicOf } from "../../../src/prover/gossip/libp2p/Node.ts"
 import { defaultLibp2pGossip } from "../../../src/prover/gossip/libp2p/Options.ts"
@@ -156,6 +157,25 @@ describe("gossip over libp2p", () => {
       for (let i = 0; i < 5; i++) assert.strictEqual(yield* asking.fetch(fetchBeyond(BlockNumber.make(0)), () => Effect.succeed("accept")), 0)
       const { cutOff, peers } = yield* statusOf(asking)
       assert.deepStrictEqual([cutOff, peers.map(({ score }) => score)], [[], [0]])
+    }))
+
+  live("OC-1: a peer whose exchange restarts in the middle of a page of large proofs is not blamed", () =>
+    Effect.gen(function*() {
+      const file = Buffer.alloc(10_000, "stand-in")
+      const proofs = Array.from({ length: 20 }, (_, i) => new Proof({ ...range(i, i + 1), files: [describeFile(file)] }))
+      const author = yield* startGossip()
+      const serveFiles = author.serveFiles(() => Effect.succeedSome(file))
+      const serving = yield* Effect.forkScoped(serveFiles)
+      yield* Effect.forkScoped(author.serve((request) => Effect.succeed(proofs.filter((proof) => answers(request, proof)))))
+      const reader = yield* startGossip({ bootstrap: [yield* addressOf(author)] })
+      yield* until("they are connected", isConnected(reader, 1))
+      const restart = Effect.andThen(Fiber.interrupt(serving), Effect.forkIn(Effect.delay(serveFiles, "250 millis"), yield* Effect.scope))
+      const judge = Effect.fnUntraced(function*({ proof }, _from, fetchFile) {
+        if (proof.statement.to.number === 3) yield* restart
+        return Option.isSome(yield* fetchFile) ? "accept" : "ignore"
+      })
+      assert.strictEqual(yield* reader.fetch(fetchBeyond(BlockNumber.make(0)), judge), 20)
+      assert.strictEqual((yield* statusOf(reader)).pointsLost, 0)
     }))
 
   live("a key that others may read, or that is none, is not used", () =>

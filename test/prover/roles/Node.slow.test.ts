@@ -160,12 +160,7 @@ describe("a node under a virtual clock", () => {
       yield* pass(30)
       yield* settleForeign(4)
       yield* pass(2)
-      const planner = yield* TreePlanner
-      assert.isFalse(yield* planner.offer({ proof: strangersProof(2) }))
-      const { tip } = yield* now(planner.changes())
-      const [settled, open] = [tip.number, tip.number + 1].map((number) => strangersProof(number).statement)
-      const statement = new Statement({ from: settled.from, leaves: [...settled.leaves, ...open.leaves] })
-      assert.isFalse(yield* planner.wants({ statement }), "nor is a merge whose first block is settled")
+      assert.isFalse(yield* (yield* TreePlanner).offer({ proof: strangersProof(2) }))
     }).pipe(Effect.provide(world)))
 
   virtual("ND-5: whoever is idle says why", () =>

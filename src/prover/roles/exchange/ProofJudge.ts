@@ -22,7 +22,7 @@ const rememberedSenders = 256
 const contentOf = ({ from, leaves }: Statement): string => [from.hash, ...leaves.flatMap(({ blockHash, prover }) => [blockHash, prover])].join()
 
 export interface ProofJudge {
-  /** @param asked whether this node requested the proof. Then a known proof, or one of another chain, is no fault of the peer. */
+  /** @param asked whether this node requested the proof. Then one that it does not need is no fault of the peer. */
   readonly judge: (proof: Proof, from: PeerId, asked: boolean, fetchFile: FetchFile) => Effect.Effect<Verdict>
   /** Remembers a proof that this node has stored. */
   readonly know: (proof: Proof) => void
@@ -71,10 +71,9 @@ export const makeProofJudge = Effect.fnUntraced(function*(
     },
     judge: Effect.fn("ProofJudge.judge")(function*(proof, from, asked, fetchFile) {
       const { statement } = proof
-      const unneeded = asked ? "ignore" : "useless"
       // The peer may have another system only, or hear later that another one took over (ST-11).
       if (proof.system !== id) return "ignore"
-      if (statement.leaves.length > mostLeaves) return unneeded
+      if (statement.leaves.length > mostLeaves) return asked ? "ignore" : "useless"
       const same = known.get(contentOf(statement))
       if (same !== undefined) {
         // On a slow line, a peer's announcement can wait until after its answer has named the same proof.
@@ -100,7 +99,8 @@ export const makeProofJudge = Effect.fnUntraced(function*(
               })
             ),
           ProofNotStored: ({ message }) => Effect.as(Effect.logWarning(message), "ignore" as const),
-          BlocksUnknown: ({ head, to }) => to > head ? Effect.as(onAhead, "ignore" as const) : Effect.succeed<Verdict>(unneeded)
+          // Either side may be the last to hear of an update or of replaced blocks (CP-4), and the proof cost no verification.
+          BlocksUnknown: ({ head, to }) => Effect.as(to > head ? onAhead : Effect.void, "ignore" as const)
         })
       )
     })

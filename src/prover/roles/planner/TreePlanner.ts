@@ -53,7 +53,7 @@ export class BlocksUnknown extends Schema.TaggedError<BlocksUnknown>()("BlocksUn
   /** The proof covers the blocks after `from`, up to `to`. */
   from: BlockNumber,
   to: BlockNumber,
-  /** The newest ledger block that the planner has. */
+  /** The newest ledger block that the planner has seen. */
   head: BlockNumber
 }) {
   override get message() {
@@ -125,12 +125,8 @@ export const TreePlannerRpcs = RpcGroup.make(
 
 const wants = Effect.fnUntraced(function*({ parts: { planner } }: Planning, statement: Statement) {
   const { from, to } = statement
-  // A peer that hears of an update later can still merge some of its blocks with newer ones.
-  if (from.number < planner.tip.number) return false
-  if (planner.knows(statement)) return true
-  // A planner that has started over remembers the ledger's head, but has no blocks yet.
-  const head = planner.hashAt(planner.head.number) === undefined ? planner.tip : planner.head
-  return yield* new BlocksUnknown({ from: from.number, to: to.number, head: head.number })
+  if (to.number <= planner.tip.number) return false
+  return planner.knows(statement) || (yield* new BlocksUnknown({ from: from.number, to: to.number, head: planner.head.number }))
 })
 
 /** The stored proofs beyond a block, then every new one. */

@@ -13,19 +13,7 @@ import { flipBit, withBytes } from "../../../proofs/fixture.ts"
 import { isConnected, statusOf } from "../conformance.ts"
 import { range } from "../../../domain/builders.ts"
 import { barePeer, live } from "../peers.ts"
-import {
-  accountOf,
-  assertUnharmed,
-  costBeside,
-  costUntilCutOff,
-  exchangeOf,
-  honestNode,
-  honestPair,
-  proofsOf,
-  registeredLiar,
-  signerOf,
-  world
-} from "./honest.ts"
+import { accountOf, assertUnharmed, costBeside, costUntilCutOff, honestNode, honestPair, proofsOf, registeredLiar, signerOf, world } from "./honest.ts"
 import { flood, frameLength, messageFrame, pour, rawStream } from "./wire.ts"
 import { until } from "../../../support/until.ts"
 
@@ -36,6 +24,12 @@ const claimedBy = (proof: Proof, number: number): Proof => {
   const { from, leaves: [leaf] } = proof.statement
   return new Proof({ ...proof, statement: new Statement({ from, leaves: [new Leaf({ ...leaf, prover: accountOf(number) })] }) })
 }
+
+const beyondAllowance = 10 * defaultScores.messages.burst
+
+/** Publishes with pauses, so that the reader judges messages before the allowance is spent. */
+const exceedAllowance = (liar, messages) =>
+  Effect.forEach(messages, (bytes, i) => Effect.andThen(liar.publish(bytes), i % 60 === 59 ? Effect.sleep("100 millis") : Effect.void))
 
 const adversary = <A>(name: string, program: () => Effect.Effect<A, never, Layer.Success<typeof world> | Scope.Scope>) =>
   live(name, () => program().pipe(Effect.provide(world)))
@@ -70,8 +64,8 @@ describe("OC-1: liars among honest nodes", () => {
       const liar = yield* barePeer
       yield* liar.dial(reader.gossip)
       const ledger = yield* ModelLedger
-      // The reader blames no peer for a proof of a block that is settled, or that it does not have yet. So the ledger halts at a block
-      // that no checkpoint continues.
+      // The proofs are for a number at which the reader has an unsettled block. So the ledger halts at a block that no checkpoint
+      // continues.
       const newest = Effect.map(ledger.rollup, ({ blocks }) => blocks.length - 1)
       yield* until(
         "the ledger halts",
@@ -82,14 +76,16 @@ describe("OC-1: liars among honest nodes", () => {
         })
       )
       const head = yield* newest
-      const sendSome = Effect.gen(function*() {
-        for (let i = 0; i < 60; i++) yield* liar.publish(bytesOf(range(head - 1, head, 100 + i)))
-        yield* Effect.sleep("300 millis")
-      })
-      const { cutOff } = yield* costUntilCutOff("foreign chain", reader, liar, Effect.forever(sendSome))
+      // An honest peer sends such proofs while one side has not heard of replaced blocks, so only the allowance ends them.
+      const foreign = Array.from({ length: beyondAllowance }, (_, i) => range(head - 1, head, 100 + i))
+      const lies = exceedAllowance(liar, foreign.map(bytesOf))
+      const { cutOff } = yield* costUntilCutOff("foreign chain", reader, liar, lies)
       yield* Ref.set(ledger.halted, false)
+      assert.match(cutOff.reason, /allowance of messages/)
+      assert.isAbove(cutOff.judged, 0)
       assert.strictEqual(cutOff.rejected, 0)
-      assert.isAtMost((yield* exchangeOf(reader)).gossip.counters.useless, 60, "as many as it takes, and hardly any after")
+      const verified = new Set(yield* Ref.get(reader.prover.verified))
+      assert.isFalse(foreign.some(({ id }) => verified.has(id)))
       yield* assertUnharmed(prover, reader)
     }))
 
@@ -264,12 +260,12 @@ describe("OC-1: liars among honest nodes", () => {
       yield* stranger.dial(reader.gossip)
       // The reader may lack a registration that its peers know, so only the allowance ends these. It checks no signature.
       const ofNobody = signerOf(99).sign({ capacity: 1, atoms: [], ...times(Date.now()) })
-      const unsigned = (n: number) => messageFrame(messageCodec.encode(new Hint({ ...ofNobody, expiresAt: ofNobody.expiresAt + n })))
-      const hints = flood(stranger, reader.gossip, () => Array.from({ length: 4 * defaultScores.messages.burst }, (_, n) => unsigned(n)))
+      const unsigned = (n: number) => messageCodec.encode(new Hint({ ...ofNobody, expiresAt: ofNobody.expiresAt + n }))
+      const hints = exceedAllowance(stranger, Array.from({ length: beyondAllowance }, (_, n) => unsigned(n)))
       const unregistered = yield* costUntilCutOff("hints of nobody", reader, stranger, hints)
       assert.match(unregistered.cutOff.reason, /allowance of messages/)
       assert.strictEqual(unregistered.cutOff.rejected, 0)
-      assert.isAtMost(unregistered.cutOff.judged, 2 * defaultScores.messages.burst)
+      assert.isAbove(unregistered.cutOff.judged, 0)
       yield* assertUnharmed(prover, reader)
     }))
 

@@ -27,12 +27,12 @@ const accounts: ReadonlyArray<Address> = keys.map((key) => toAddress(privateKeyT
 const [fast, slow] = [Duration.seconds(4), Duration.hours(1)]
 
 /** A block every ten seconds, and some operators registered, the first two unless told. */
-const world = (network: Partial<MemoryNetworkOptions> = {}, registered = 2) =>
+const world = (network: Partial<MemoryNetworkOptions> = {}, registered = 2, ledger = {}) =>
   Layer.merge(
     layer({
       seed: "exchange",
       provers: accounts.slice(0, registered),
-      ledger: { blockTime: Duration.seconds(10), checkpointInterval: 2, length: 60 },
+      ledger: { blockTime: Duration.seconds(10), checkpointInterval: 2, length: 60, ...ledger },
       chain: { slot: Duration.seconds(1), emptyBlocks: Duration.seconds(30) }
     }),
     layerNetwork(network)
@@ -313,4 +313,22 @@ describe("OC-1: a node that lags blames no peer", () => {
       assert.strictEqual((yield* viewOf(reader)).gossip.counters.received, 1)
       assert.deepStrictEqual(yield* standingOf(reader), [0, []])
     }).pipe(Effect.provide(world())))
+
+  virtual("while it still has blocks that the rollup has replaced (CP-4)", () =>
+    Effect.gen(function*() {
+      const [ledger, { shout }] = [yield* ModelLedger, yield* MemoryNetwork]
+      const reader = yield* start(1, slow)
+      yield* pass(605)
+      yield* Ref.set(ledger.sick, true)
+      yield* Ref.set(reader.line.cut, true)
+      yield* ledger.rebuild(0, 1)
+      for (let number = 1; number <= 60; number++) {
+        yield* ledger.addBlock({})
+        yield* shout("honest", messageCodec.encode(proofMessage(strangersProof(number, yield* ledger.rollup))))
+        yield* pass(1)
+      }
+      assert.strictEqual((yield* viewOf(reader)).gossip.counters.ignored, 60)
+      assert.deepStrictEqual(yield* standingOf(reader), [0, []])
+      assert.deepStrictEqual(yield* Ref.get(reader.prover.verified), [])
+    }).pipe(Effect.provide(world({}, 2, { isProvable: () => false }))))
 })
