@@ -12,7 +12,7 @@ export interface TestFile {
   /** The hash of the circuits and contracts among those. Their tests come first, because a deployment cannot be patched. */
   readonly onChain?: string
   readonly isRequired?: boolean
-  /** Its build takes too long for CI. */
+  /** It takes too long for CI, or its build does. */
   readonly isManual?: boolean
 }
 

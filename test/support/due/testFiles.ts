@@ -18,8 +18,8 @@ export const readTree = (root: string): Tree => {
 /** Stored data opens, nodes of the previous release work beside current ones, and the manual's upgrade works. */
 const required = /^test\/e2e\/(promises\/\w+|guides\/Upgrade)\.(slow|heavy)\./
 
-/** These build SP1 or an EVM in Rust, which takes a new machine over 20 minutes. */
-const manual = /^test\/e2e\/(sp1|evm|op-stack)\/\w+\.long\./
+/** The lifecycle runs for an hour. The others build SP1 or an EVM in Rust, which takes a new machine over 20 minutes. */
+const manual = /^test\/e2e\/(guides\/Lifecycle|(sp1|evm|op-stack)\/\w+)\.long\./
 
 /** These run a whole chain in real time, and time out beside other tests. */
 export const runsAlone = (name: string): boolean => /\/(chain|CometBft|Lifecycle|Page|Tour|NewGenesis)\.long\./.test(name)
