@@ -178,6 +178,23 @@ describe("gossip over libp2p", () => {
       assert.strictEqual((yield* statusOf(reader)).pointsLost, 0)
     }))
 
+  live("a request for a file does not wait for an exchange that stays away", () =>
+    Effect.gen(function*() {
+      const file = Buffer.alloc(10_000, "stand-in")
+      const proofs = [new Proof({ ...range(0, 1), files: [describeFile(file)] })]
+      const author = yield* startGossip()
+      yield* Effect.forkScoped(author.serve((request) => Effect.succeed(proofs.filter((proof) => answers(request, proof)))))
+      const reader = yield* startGossip({ bootstrap: [yield* addressOf(author)] })
+      yield* until("they are connected", isConnected(reader, 1))
+      const fetched = []
+      const judge = Effect.fnUntraced(function*(_message, _from, fetchFile) {
+        fetched.push(yield* Effect.timeout(fetchFile, "10 seconds"))
+        return "ignore"
+      })
+      yield* reader.fetch(fetchBeyond(BlockNumber.make(0)), judge)
+      assert.deepStrictEqual(fetched, [Option.none()])
+    }))
+
   live("a key that others may read, or that is none, is not used", () =>
     Effect.gen(function*() {
       const identityFile = join(yield* folder, "peer.key")

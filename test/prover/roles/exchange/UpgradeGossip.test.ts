@@ -9,7 +9,7 @@ import { layerUpgradeGossip } from "../../../../src/prover/roles/exchange/Upgrad
 const stalled = { present: Effect.succeed({ block: { timestamp: 900n }, predecessors: 0, successor: { dueAt: 1_000n } }) }
 const network = { ...lonely, fetch: (_, judge) => judge() }
 
-it.effect("ST-10: a proof of other keys is only dropped once an upgrade is due, also if L1's provider stalls", () =>
+it.effect("ST-10: a proof of other keys counts as useless, not as invalid, once an upgrade is due, also if L1's provider stalls", () =>
   Effect.gen(function*() {
     const verdict = (yield* ProofGossip).fetch({}, () => Effect.succeed("reject"))
     yield* TestClock.setTime(999_000)
