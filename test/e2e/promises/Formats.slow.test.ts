@@ -33,6 +33,9 @@ const { at, write } = useFolder()
 const needsRevision = /revision f19dd54 of lignum wrote it \(format 1\), and its chain needs that revision/
 const isNewer = /a newer version of lignum wrote it\. Install that version/
 
+/** The folders in `formats` whose data this version continues. */
+const opening = [2, 3, "3/0.8.0"]
+
 const endings = [["stopped", { killed: false }], ["killed", { killed: true }]]
 
 const markOf = (folder) => JSON.parse(readFileSync(join(folder, formatFile), "utf8")).format
@@ -120,7 +123,7 @@ describe("format 1", () => {
   })
 })
 
-describe.each([2, 3])("format %i", (format) => {
+describe.each(opening)("format %s", (format) => {
   it.each(endings)("a node that was %s finds its proofs, transactions and jobs, and gets its marks", async (_, options) => {
     const copy = restoreDevnet(format, at("copy")).store
     const { config, data, devnet, store } = restoreDevnet(format, at("devnet"), options)
@@ -204,7 +207,7 @@ describe("Postgres", { tags: ["postgres"] }, () => {
         yield* expectUntouched(url, needsRevision)
       }))
 
-    it.effect.each([2, 3])("hosts find the proofs, transactions, jobs and settings of format %i, and mark it", (format) =>
+    it.effect.each(opening)("hosts find the proofs, transactions, jobs and settings of format %s, and mark it", (format) =>
       Effect.gen(function*() {
         const url = yield* restorePostgres(format)
         const [[stored], jobs] = yield* Effect.all([queryPostgres(url, selectStored), queryPostgres(url, selectJobs)])

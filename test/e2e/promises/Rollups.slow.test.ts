@@ -2,13 +2,17 @@
 /** The folders of a rollup's team and of a validator, as `makeRollups.ts` stored them, with their deployed contracts. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Logger } from "effect"
+import { Effect, Layer, Logger } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { createWalletClient, http } from "viem"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
+import { openAllowance } from "../../../src/prover/roles/planner/StoredAllowance.ts"
+import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { deployRollup, postRollup, startSequencer, startValidator } from "../../../src/rollup/index.ts"
 import { lastLine, lignumHere } from "../../cli/lignum.ts"
+import { connectionsTo } from "../../prover/store/connections.ts"
 import { execute } from "../../rollup/decisions/safe.ts"
 import { until } from "../../support/until.ts"
 import { impatientNode, runReleased } from "./released.ts"
@@ -65,7 +69,7 @@ const expectTrusted = Effect.fnUntraced(function*({ at, l1 }) {
 })
 
 describe("format 3", () => {
-  for (const name of ["sequencer", "validator", "terms", "governed", "cut", "led", "booked", "pending"]) {
+  for (const name of ["sequencer", "validator", "terms", "governed", "cut", "led", "booked", "pending", "allowance"]) {
     stored(`the rollup "${name}" passes the check of its deployment`, restoreRollup(3, name, "then"), function*(stage) {
       yield* expectTrusted(stage)
     })
@@ -224,6 +228,24 @@ describe("format 3", () => {
     const { view } = yield* posting(stage)
     yield* runReleased(packageRoot, folder, impatientNode)
     yield* until("batch 4 is settled", view.present, { holds: ({ tip }) => tip.number === 4, within: "5 minutes" })
+  })
+
+  stored("a prover keeps the losses that it has drawn, and settles on", restoreRollup(3, "allowance", "then"), function*(stage) {
+    const { at, chain, folder, setHeight } = stage
+    // At time 0, nothing has refilled.
+    const { charges, read } = yield* openAllowance(() => 0).pipe(
+      Effect.provide([Layer.provideMerge(SqlStore.layer, connectionsTo(at("prover/node.db"))), Layer.mock(Alarms, {})])
+    )
+    const loss = 167_000n * 10n ** 9n
+    expect(charges).toMatchObject([{ number: 1, proof: loss }, { number: 2, proof: loss }])
+    expect(read(10n ** 17n).left).toBe(10n ** 17n - 2n * loss)
+
+    setHeight(112)
+    yield* Effect.promise(() => chain.setIntervalMining({ interval: 1 }))
+    yield* validating(stage)
+    const { view } = yield* posting(stage)
+    yield* runReleased(packageRoot, folder, impatientNode)
+    yield* until("batch 6 is settled", view.present, { holds: ({ tip }) => tip.number === 6, within: "5 minutes" })
   })
 
   stored("a rehearsal settles by the team's edited files, and keeps its first run", openStage(), function*(stage) {

@@ -5,8 +5,10 @@
  *     npx node test/e2e/promises/makeFormat.ts 1 f19dd54
  *     npx node test/e2e/promises/makeFormat.ts 2 a59f82e
  *     npx node test/e2e/promises/makeFormat.ts 3 1622caf2
+ *     npx node test/e2e/promises/makeFormat.ts 3/0.8.0 d24dee84
  *
- * Run it for each release that has a new format. All keys and secrets in the result are a devnet's.
+ * Run it for each release that has a new format, and before an update of Effect, which owns the cluster's tables.
+ * All keys and secrets in the result are a devnet's.
  */
 import { Effect, Redacted } from "effect"
 import { execFile, execFileSync } from "node:child_process"
@@ -53,7 +55,7 @@ const saveHosts = Effect.fnUntraced(function*(checkout) {
 
 runMain(Effect.gen(function*() {
   mkdirSync(target, { recursive: true })
-  const checkout = yield* checkoutOf(revision)
+  const checkout = yield* checkoutOf(revision, "locked")
   yield* saveLoneNode(checkout)
   yield* Effect.provide(saveHosts(checkout), Postgres.layer)
 }))

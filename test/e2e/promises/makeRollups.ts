@@ -7,6 +7,7 @@
  *     npx node test/e2e/promises/makeRollups.ts 3 d637153c cut led
  *     npx node test/e2e/promises/makeRollups.ts 3 dd3acc85 booked
  *     npx node test/e2e/promises/makeRollups.ts 3 6c81eb69 pending proposed
+ *     npx node test/e2e/promises/makeRollups.ts 3 d24dee84 allowance
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Exit, Schema, Scope } from "effect"
@@ -271,6 +272,35 @@ const savePending = Effect.fnUntraced(function*(checkout) {
   yield* saveRollup(format, "pending", stage)
 })
 
+/**
+ * A rollup with led runs has raised its price from batch 3 on. A prover of `init` has settled four batches, and has
+ * drawn the loss on the first two from its allowance.
+ */
+const saveAllowance = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const { at, chain, folder, l1, ledger, lignum, setHeight } = stage
+  const market = { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ledRuns: true, fork: "Amsterdam" }
+  const prover = mnemonicToAccount("test test test test test test test test test test test junk", { addressIndex: 1 })
+  writeFileSync(at("prover.key"), toHex(prover.getHdKey().privateKey), { mode: 0o600 })
+  const work = Effect.fnUntraced(function*(view) {
+    yield* lignum("terms change --config rollup.json --from-batch 3 --floor", "5000 gwei")
+    const shown = lignum("terms show --config rollup.json --json")
+    yield* until(`${ledger} has the terms`, shown, { holds: (text) => JSON.parse(text).agreeing === 1 })
+    setHeight(108)
+    yield* checkpointed(view, 4)
+    yield* lignum("init --join join.json --keys keys --l1-key-file prover.key --l1", l1)
+    const written = JSON.parse(readFileSync(at("prover.json"), "utf8"))
+    const costly = { ...written.work, reservationPrice: "1000 gwei", lossAllowance: "0.1 ETH" }
+    writeFileSync(at("prover.json"), JSON.stringify({ ...written, work: costly }, undefined, 2))
+    yield* lignum("register --config prover.json")
+    yield* runReleased(checkout, folder, impatientNode)
+    yield* until("four batches are settled", view.present, { holds: ({ tip }) => tip.number === 4, within: "5 minutes" })
+  })
+  yield* Effect.promise(() => chain.setIntervalMining({ interval: 1 }))
+  yield* validating(stage, { market }, work)
+  yield* saveRollup(format, "allowance", stage)
+})
+
 /** An upgrade with a mock verifier waits for the validator's review. */
 const saveProposed = Effect.fnUntraced(function*(checkout) {
   const stage = yield* prepare(checkout)
@@ -303,12 +333,13 @@ const folders = {
   led: saveLed,
   booked: saveBooked,
   pending: savePending,
-  proposed: saveProposed
+  proposed: saveProposed,
+  allowance: saveAllowance
 }
 
 runMain(
   Effect.gen(function*() {
-    const checkout = yield* checkoutOf(revision)
+    const checkout = yield* checkoutOf(revision, "locked")
     for (const name of names.length > 0 ? names : Object.keys(folders)) yield* Effect.scoped(folders[name](checkout))
   }).pipe(Effect.provide(NodeServices.layer))
 )
