@@ -39,9 +39,9 @@ for (const name of globSync("**/*.d.ts", { cwd: dist })) {
 }
 
 // Only the command is bundled, because a program that imports the library must share its Effect.
-const command = join(dist, "cli", "run.js")
+const command = join(dist, "cli", "support", "run.js")
 await bundle(command, join(dist, "command"))
-writeFileSync(command, `import "../command/run.js"\n`)
+writeFileSync(command, `import "../../command/run.js"\n`)
 
 writeFileSync(join(dist, "platform", "process", "commit.txt"), `${findCommit() ?? "unknown"}\n`)
 

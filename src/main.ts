@@ -15,7 +15,7 @@ const refuseOldNode = (cure: string): never => refuse(`lignum needs Node 22.19 o
 const restartWithBundledNode = (): void => {
   const upgrade = "install a newer one from https://nodejs.org"
   const node = findBundledNode() ?? refuseOldNode(`${upgrade}, or install lignum without --omit=optional, which adds Node 24 on Linux`)
-  restartWith(node, moduleUrl("./cli/restarted.ts", import.meta.url), ({ message }) => {
+  restartWith(node, moduleUrl("./cli/support/restarted.ts", import.meta.url), ({ message }) => {
     refuseOldNode(`${upgrade}. The Node that came with lignum does not start here (${message})`)
   })
 }
@@ -23,5 +23,5 @@ const restartWithBundledNode = (): void => {
 if (process.platform !== "linux" && process.platform !== "darwin") {
   refuse(`lignum runs on Linux and macOS, and this is ${process.platform} (${process.arch}): use a Linux machine, a virtual one or a container`)
 }
-if (isRecentNode(process.versions.node)) await import("./cli/start.ts")
+if (isRecentNode(process.versions.node)) await import("./cli/support/start.ts")
 else restartWithBundledNode()

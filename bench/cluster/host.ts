@@ -5,7 +5,7 @@
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
-import { plainLine, toStderr, withLog } from "../../src/cli/log.ts"
+import { plainLine, toStderr, withLog } from "../../src/cli/support/log.ts"
 import { startModelHost } from "../../test/prover/cluster/modelHost.ts"
 import { ProofSystem } from "../../src/proofs/ProofSystem.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"

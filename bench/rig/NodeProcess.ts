@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { appendFileSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { createInterface } from "node:readline"
-import { LogLine } from "../../src/cli/log.ts"
+import { LogLine } from "../../src/cli/support/log.ts"
 import { buildFolder } from "../../src/platform/process/Folders.ts"
 
 export interface ProcessOptions {

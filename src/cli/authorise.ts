@@ -11,8 +11,8 @@ import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { openSigner } from "../chains/l1/account/Signer.ts"
 import { identityFile, makeDataFolder } from "../prover/node/NodeFiles.ts"
 import { hintDomain, hintSecretOf } from "../prover/node/Ports.ts"
-import { configuration, readConfiguration } from "./configuration.ts"
-import * as Shared from "./sharedFlags.ts"
+import { configuration, readConfiguration } from "./support/configuration.ts"
+import * as Shared from "./support/sharedFlags.ts"
 
 export const authorise = Command.make(
   "authorise",

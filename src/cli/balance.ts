@@ -9,9 +9,9 @@ import { measuredGas, updateGasOf } from "../domain/fees/MeasuredGas.ts"
 import { readRecentGas } from "../chains/l1/RecentGas.ts"
 import { type ProverFunds, readFunds } from "../chains/l1/account/ProverFunds.ts"
 import { commandClient, L1Client, readL1 } from "../chains/l1/L1Client.ts"
-import { flagsOf } from "./configuration.ts"
-import { json, print, table } from "./output.ts"
-import { watched, watchedProver } from "./proverAccount.ts"
+import { flagsOf } from "./support/configuration.ts"
+import { json, print, table } from "./support/output.ts"
+import { watched, watchedProver } from "./support/proverAccount.ts"
 
 const bondText = ({ amount, state, unlocksAt }: ProverFunds["bond"]): string => {
   switch (state) {

@@ -8,10 +8,10 @@ import { Address } from "../domain/Hash.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { claimCredit, readFunds } from "../chains/l1/account/ProverFunds.ts"
 import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
-import { flagsOf } from "./configuration.ts"
-import { withPlainLog } from "./log.ts"
-import { json, print } from "./output.ts"
-import { paying, proverAccount } from "./proverAccount.ts"
+import { flagsOf } from "./support/configuration.ts"
+import { withPlainLog } from "./support/log.ts"
+import { json, print } from "./support/output.ts"
+import { paying, proverAccount } from "./support/proverAccount.ts"
 
 /** L1 does not know the address in `l1.earnings` yet. Nothing was claimed. */
 class EarningsNotNamed extends Schema.TaggedError<EarningsNotNamed>()("EarningsNotNamed", { prover: Address, earnings: Address, register: Schema.String }) {

@@ -11,11 +11,11 @@ import { type GoOn, installNamed } from "../rollup/decisions/Install.ts"
 import { refuse } from "../rollup/decisions/Proposal.ts"
 import { type RollupFiles, withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
 import type { Sender } from "../rollup/decisions/Sending.ts"
-import { openRollup, rollupFlags } from "./deciding.ts"
-import { mayGoOn } from "./goOn.ts"
-import { typedFlag } from "./typedFlag.ts"
-import { withSentences } from "./log.ts"
-import * as Shared from "./sharedFlags.ts"
+import { openRollup, rollupFlags } from "./support/deciding.ts"
+import { mayGoOn } from "./support/goOn.ts"
+import { typedFlag } from "./support/typedFlag.ts"
+import { withSentences } from "./support/log.ts"
+import * as Shared from "./support/sharedFlags.ts"
 
 type Deciding = Effect.fn.Return<void, Error, FileSystem.FileSystem | Prompt.Environment>
 

@@ -10,12 +10,12 @@ import { scenarioNames, scenarioSummaries } from "../devnet/scenarios/summaries.
 import { maxValidators } from "../domain/QuorumCertificate.ts"
 import { ProverPrice } from "../domain/Amount.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
-import { typedFlag } from "./typedFlag.ts"
-import { toStderr } from "./log.ts"
+import { typedFlag } from "./support/typedFlag.ts"
+import { toStderr } from "./support/log.ts"
 import { SourceRules } from "../domain/source/SourceChain.ts"
 import { ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
-import * as Shared from "./sharedFlags.ts"
-import { warnOfVariables } from "./ignoredVariables.ts"
+import * as Shared from "./support/sharedFlags.ts"
+import { warnOfVariables } from "./support/ignoredVariables.ts"
 
 /** A flag for a whole number from 1 to `maximum`. Its description ends with the default. */
 const whole = (name: string, description: string, fallback: number, maximum: number) =>
@@ -209,7 +209,7 @@ const rehearseChain = Effect.fnUntraced(function*(source: string, given: DevnetF
   const finality = given.finality === undefined
     ? undefined
     : yield* decodeConfiguration(SourceRules.fields.finality.schema, "--finality")(given.finality)
-  const { rehearse } = yield* loadForAll(() => import("./rehearse.ts"))
+  const { rehearse } = yield* loadForAll(() => import("./support/rehearse.ts"))
   yield* rehearse({ finality, folder, json, keys, l1Port, provers, source, untilUpdates, validators })
 })
 
@@ -228,7 +228,7 @@ export const devnet = Command.make(
     }
     if (!given.json && !given.tour) toStderr("starting a rollup, its L1 and its provers on this machine")
     // Imported here, so that an invalid flag is refused before the devnet's code is loaded.
-    const { runDevnet } = yield* loadForAll(() => import("./runDevnet.ts"))
+    const { runDevnet } = yield* loadForAll(() => import("./support/runDevnet.ts"))
     return yield* runDevnet(given)
   })
 ).pipe(

@@ -7,10 +7,10 @@ import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { withL1Client } from "../chains/l1/L1Client.ts"
 import type { Check } from "../prover/checks/Check.ts"
 import { allChecks } from "../prover/checks/NodeChecks.ts"
-import { configuration, nameConfiguration, readConfiguration } from "./configuration.ts"
+import { configuration, nameConfiguration, readConfiguration } from "./support/configuration.ts"
 import { findingOf, report } from "./check/Findings.ts"
 import { shareChecks } from "./check/ShareCheck.ts"
-import * as Shared from "./sharedFlags.ts"
+import * as Shared from "./support/sharedFlags.ts"
 
 const finding = <R>({ look, ...check }: Check<R>) => ({
   ...check,

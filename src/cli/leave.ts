@@ -4,9 +4,9 @@
 import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { leaveRegistry } from "../chains/l1/account/Registration.ts"
-import { withPlainLog } from "./log.ts"
-import { json, print } from "./output.ts"
-import { contractsOf, proverAccount } from "./proverAccount.ts"
+import { withPlainLog } from "./support/log.ts"
+import { json, print } from "./support/output.ts"
+import { contractsOf, proverAccount } from "./support/proverAccount.ts"
 
 export const leave = Command.make(
   "leave",

@@ -3,7 +3,7 @@
  * which is loaded on demand. The nouns' descriptions are here, so that `lignum --help` needs none of those files.
  */
 import { Command } from "effect/cli"
-import { urlVariables, warnOfVariables } from "./ignoredVariables.ts"
+import { urlVariables, warnOfVariables } from "./support/ignoredVariables.ts"
 
 type Subcommand = Command.Command<any, never, {}, unknown, Command.Environment>
 type Load = () => Promise<Subcommand>

@@ -17,10 +17,10 @@ import { locateBlock, type Whereabouts } from "../rollup/watch/Locate.ts"
 import { settleWithinBeside } from "../rollup/watch/SettleWithin.ts"
 import type { Progress } from "../rollup/watch/Status.ts"
 import { makeWatcher } from "../rollup/watch/Watcher.ts"
-import { withSentences } from "./log.ts"
-import { json, print } from "./output.ts"
-import { l1Flag } from "./urlFlags.ts"
-import * as Shared from "./sharedFlags.ts"
+import { withSentences } from "./support/log.ts"
+import { json, print } from "./support/output.ts"
+import { l1Flag } from "./support/urlFlags.ts"
+import * as Shared from "./support/sharedFlags.ts"
 
 class CannotLocate extends Schema.TaggedError<CannotLocate>()("CannotLocate", { message: Schema.String }) {}
 

@@ -15,12 +15,12 @@ import {
   readConfiguration,
   splitJoin,
   type Configuration
-} from "./configuration.ts"
-import { asFields, isJoining, type Joining, joining, settingsOf } from "./joining.ts"
-import { withServerLog } from "./log.ts"
-import { endAtSecondSignal, exitAtOnce } from "./signals.ts"
-import * as Shared from "./sharedFlags.ts"
-import { setVariables, warnOfIgnored } from "./ignoredVariables.ts"
+} from "./support/configuration.ts"
+import { asFields, isJoining, type Joining, joining, settingsOf } from "./support/joining.ts"
+import { withServerLog } from "./support/log.ts"
+import { endAtSecondSignal, exitAtOnce } from "./support/signals.ts"
+import * as Shared from "./support/sharedFlags.ts"
+import { setVariables, warnOfIgnored } from "./support/ignoredVariables.ts"
 
 /** Time limit for stopping after the parent process is gone, in milliseconds. No one else would kill a node that hangs. */
 const orphanTimeout = 10_000

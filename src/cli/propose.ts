@@ -18,12 +18,12 @@ import { safeFileOf } from "../rollup/decisions/SafeFile.ts"
 import { keepCopy } from "../rollup/decisions/ReplacedFiles.ts"
 import { draftSwitchOff, objectionsTo } from "../rollup/decisions/SwitchOff.ts"
 import { noteTimelock } from "../rollup/decisions/Timelocks.ts"
-import { openRollup, readProposal, rollupFlags } from "./deciding.ts"
-import { typedFlag } from "./typedFlag.ts"
-import { toStderr, withSentences } from "./log.ts"
-import { rollupFile } from "./rollupFile.ts"
+import { openRollup, readProposal, rollupFlags } from "./support/deciding.ts"
+import { typedFlag } from "./support/typedFlag.ts"
+import { toStderr, withSentences } from "./support/log.ts"
+import { rollupFile } from "./support/rollupFile.ts"
 import { type L1Client, withL1Client } from "../chains/l1/L1Client.ts"
-import * as Shared from "./sharedFlags.ts"
+import * as Shared from "./support/sharedFlags.ts"
 
 const output = {
   out: Shared.out.pipe(Flag.withDescription("File for the proposal (default: proposal.json)"), Flag.withDefault("proposal.json")),

@@ -8,12 +8,12 @@ import { toAddress } from "../domain/Hash.ts"
 import { defaultParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { expectRegistrable, payEarningsTo, registerProver } from "../chains/l1/account/Registration.ts"
 import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
-import { readConfiguration } from "./configuration.ts"
-import { mayGoOn } from "./goOn.ts"
-import { withPlainLog } from "./log.ts"
-import { json, print } from "./output.ts"
-import { contractsOf, proverAccount } from "./proverAccount.ts"
-import { faultOfKeys } from "./provingKeys.ts"
+import { readConfiguration } from "./support/configuration.ts"
+import { mayGoOn } from "./support/goOn.ts"
+import { withPlainLog } from "./support/log.ts"
+import { json, print } from "./support/output.ts"
+import { contractsOf, proverAccount } from "./support/proverAccount.ts"
+import { faultOfKeys } from "./support/provingKeys.ts"
 
 /** The operator chose not to lock a bond while the proving keys are missing or wrong. */
 class RegistrationDeclined extends Schema.TaggedError<RegistrationDeclined>()("RegistrationDeclined", {}) {

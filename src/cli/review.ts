@@ -7,9 +7,9 @@ import { withL1Client } from "../chains/l1/L1Client.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import type { FileStep } from "../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../rollup/creation/VerifierCode.ts"
-import { builtKeys, openRollup, proposalFile, readProposal, rollupFlags } from "./deciding.ts"
-import { withSentences } from "./log.ts"
-import { printLines } from "./output.ts"
+import { builtKeys, openRollup, proposalFile, readProposal, rollupFlags } from "./support/deciding.ts"
+import { withSentences } from "./support/log.ts"
+import { printLines } from "./support/output.ts"
 
 export const review = Command.make(
   "review",

@@ -10,9 +10,9 @@ import { readGasCosts } from "../chains/l1/account/GasCosts.ts"
 import { readCredits } from "../chains/l1/account/History.ts"
 import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
 import { hasSource } from "../prover/node/hasSource.ts"
-import { json, moment, print, table } from "./output.ts"
-import { watched, watchedProver } from "./proverAccount.ts"
-import { csvLines } from "./rewardsCsv.ts"
+import { json, moment, print, table } from "./support/output.ts"
+import { watched, watchedProver } from "./support/proverAccount.ts"
+import { csvLines } from "./support/rewardsCsv.ts"
 import { countOf } from "../domain/CountText.ts"
 
 const timeOf = ({ at }: Credited): string => moment(1_000 * Number(at.timestamp))

@@ -15,12 +15,12 @@ import { readStudy } from "../laboratory/market/Study.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { batchPace, timesTraffic } from "../domain/source/Traffic.ts"
 import { sizesOf } from "../rollup/config/Workload.ts"
-import { json, print } from "./output.ts"
-import { confirmInputs, type Inputs, inputs, optional, scenarioOf } from "./simulateInputs.ts"
-import { answerLines, figureLines } from "./simulateLines.ts"
-import { rollupFile } from "./rollupFile.ts"
-import { nodeFor } from "./sourceNode.ts"
-import { sourceFlag } from "./urlFlags.ts"
+import { json, print } from "./support/output.ts"
+import { confirmInputs, type Inputs, inputs, optional, scenarioOf } from "./support/simulateInputs.ts"
+import { answerLines, figureLines } from "./support/simulateLines.ts"
+import { rollupFile } from "./support/rollupFile.ts"
+import { nodeFor } from "./support/sourceNode.ts"
+import { sourceFlag } from "./support/urlFlags.ts"
 
 /** Prints each stage on standard error. On a terminal, one line shows the stage and its percentage. */
 const makeProgress = (): OnProgress => {

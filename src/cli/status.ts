@@ -7,10 +7,10 @@ import logUpdate from "log-update"
 import { NodeState } from "../prover/api/NodeState.ts"
 import { isBlocking } from "../platform/monitor/Health.ts"
 import { wrap } from "../platform/monitor/Terminal.ts"
-import { columnsOf } from "./layout.ts"
-import { json } from "./output.ts"
-import { askNode, runningNode } from "./runningNode.ts"
-import { statusLines } from "./statusLines.ts"
+import { columnsOf } from "./support/layout.ts"
+import { json } from "./support/output.ts"
+import { askNode, runningNode } from "./support/runningNode.ts"
+import { statusLines } from "./support/statusLines.ts"
 
 const encode = Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(NodeState)))
 

@@ -5,9 +5,9 @@ import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { ether } from "../domain/Ether.ts"
 import { withdrawBond } from "../chains/l1/account/Registration.ts"
-import { withPlainLog } from "./log.ts"
-import { json, print } from "./output.ts"
-import { contractsOf, proverAccount } from "./proverAccount.ts"
+import { withPlainLog } from "./support/log.ts"
+import { json, print } from "./support/output.ts"
+import { contractsOf, proverAccount } from "./support/proverAccount.ts"
 
 export const withdraw = Command.make(
   "withdraw",

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { explainEmptyBlocks } from "../../src/cli/emptyBlocks.ts"
+import { explainEmptyBlocks } from "../../src/cli/price/emptyBlocks.ts"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { outlookOf } from "../../src/domain/planning/Outlook.ts"
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { columnsOf, table } from "../../src/cli/layout.ts"
+import { columnsOf, table } from "../../src/cli/support/layout.ts"
 import { wrap } from "../../src/platform/monitor/Terminal.ts"
 
 const rows = [["cost a day", "2 ETH", "at a base fee of at most 100 gwei, with refunds"], ["  fees", "1 ETH", "at the floor"]]

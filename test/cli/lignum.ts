@@ -5,7 +5,7 @@ import { existsSync } from "node:fs"
 import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import { vi } from "vitest"
-import { exitCode, runCommandLine } from "../../src/cli/commandLine.ts"
+import { exitCode, runCommandLine } from "../../src/cli/support/commandLine.ts"
 import { childrenOf } from "../support/processes.ts"
 import { bundledMain } from "../support/command.ts"
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { onTestFinished, vi } from "vitest"
-import { type LogLine, plainLine, terminalLines, withLog, withServerLog } from "../../src/cli/log.ts"
+import { type LogLine, plainLine, terminalLines, withLog, withServerLog } from "../../src/cli/support/log.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { logEvent } from "../../src/platform/telemetry/Log.ts"
 

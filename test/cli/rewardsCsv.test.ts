@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { csvLines } from "../../src/cli/rewardsCsv.ts"
+import { csvLines } from "../../src/cli/support/rewardsCsv.ts"
 
 it("has a transaction's gas cost once, and leaves an unknown one empty", () => {
   const credit = (transaction, kind, amount) => ({ time: "T", l1Block: 9, transaction, block: 4, kind, amount })

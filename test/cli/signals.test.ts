@@ -12,7 +12,7 @@ const run = (program: string): number | null =>
     `
     import { Effect } from "effect"
     import { setTimeout as sleep } from "node:timers/promises"
-    import { endAtSecondSignal } from "./src/cli/signals.ts"
+    import { endAtSecondSignal } from "./src/cli/support/signals.ts"
     const interrupt = () => process.kill(process.pid, "SIGINT")
     const work = (ms) => { for (const end = performance.now() + ms; performance.now() < end;); }
     ${program}

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
 import { afterAll, describe, expect, it } from "vitest"
-import { saveCost } from "../../src/cli/saveCost.ts"
+import { saveCost } from "../../src/cli/price/saveCost.ts"
 import { rollup } from "../laboratory/market/markets.ts"
 import { lignumHere } from "./lignum.ts"
 

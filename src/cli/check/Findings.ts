@@ -4,7 +4,7 @@
 import { Console, Effect, Fiber, Schema } from "effect"
 import { type Condition, cureOf, explainCondition, Severity, severityOf } from "../../domain/Condition.ts"
 import type { Caution } from "../../prover/checks/Check.ts"
-import { printLines } from "../output.ts"
+import { printLines } from "../support/output.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
 /** What helps to correct a finding. */

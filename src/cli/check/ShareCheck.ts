@@ -7,8 +7,8 @@ import { explainShare, explainSlowness } from "../../domain/planning/WorkShare.t
 import { connectApi } from "../../prover/api/ApiClient.ts"
 import type { NodeState } from "../../prover/api/NodeState.ts"
 import { answerWithin } from "../../prover/checks/Check.ts"
-import type { Configuration } from "../configuration.ts"
-import { published } from "../runningNode.ts"
+import type { Configuration } from "../support/configuration.ts"
+import { published } from "../support/runningNode.ts"
 import type { Check } from "./Findings.ts"
 
 const subject = "the node's part of the work"

@@ -10,10 +10,10 @@ import { ledgerVariable } from "../../chains/UrlsVariable.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { readCertification } from "../../rollup/sequencer/Certification.ts"
 import { openConfig } from "../../rollup/decisions/RollupFiles.ts"
-import { findRollupFile } from "../rollupFile.ts"
+import { findRollupFile } from "../support/rollupFile.ts"
 import { type Check, report } from "./Findings.ts"
 import { ledgerChecks } from "./LedgerChecks.ts"
-import * as Shared from "../sharedFlags.ts"
+import * as Shared from "../support/sharedFlags.ts"
 import { withScheme } from "../../domain/HostAndPort.ts"
 
 /** Names the server in a check's subject. */

@@ -13,10 +13,10 @@ import { reviewSource, type SourcedRollup } from "../../rollup/deploy/SourceRevi
 import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
 import { knownStart, SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
-import { requiredSourceFlag } from "../urlFlags.ts"
+import { requiredSourceFlag } from "../support/urlFlags.ts"
 import { type Check, type ChecksFailed, Finding, report, Unchecked } from "./Findings.ts"
 import { recogniseSource } from "../../rollup/sources/recogniseSource.ts"
-import * as Shared from "../sharedFlags.ts"
+import * as Shared from "../support/sharedFlags.ts"
 
 /** A team can check its chain before it has validators or keys. */
 const Sections = Schema.Struct({

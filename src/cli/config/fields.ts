@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { nodeFields } from "../../prover/node/NodeConfig.ts"
 import { defaultOf, textOf } from "../../platform/config/ConfigurationFields.ts"
-import { json, print, table } from "../output.ts"
+import { json, print, table } from "../support/output.ts"
 
 export const configFields = Command.make(
   "fields",

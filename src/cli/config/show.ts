@@ -6,8 +6,8 @@ import { Command } from "effect/cli"
 import { lacksSecretFile, NodeConfig, nodeFields, type Source } from "../../prover/node/NodeConfig.ts"
 import { isObject, textOf, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { maskUrl } from "../../platform/errors/MaskedUrl.ts"
-import { configuration, readConfiguration, readConfigurationSources } from "../configuration.ts"
-import { json, print, table } from "../output.ts"
+import { configuration, readConfiguration, readConfigurationSources } from "../support/configuration.ts"
+import { json, print, table } from "../support/output.ts"
 
 /** Leaves out the parts of addresses that may hold passwords or API keys. */
 const mask = (value: unknown): unknown => Array.isArray(value) ? value.map(mask) : typeof value === "string" ? maskUrl(value) : value

@@ -12,10 +12,10 @@ import { type ConfigurationUnusable, decodeConfiguration } from "../../platform/
 import { MarketSection } from "../../rollup/config/MarketTerms.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
 import { ledRunsExplained } from "../../rollup/forecast/Sharing.ts"
-import { canAsk } from "../goOn.ts"
+import { canAsk } from "../support/goOn.ts"
 import { ask, InitStopped, type Step, unquoted } from "../init/questions.ts"
-import * as Shared from "../sharedFlags.ts"
-import { urlList } from "../urlFlags.ts"
+import * as Shared from "../support/sharedFlags.ts"
+import { urlList } from "../support/urlFlags.ts"
 import { type Suggestions, suggestionsOn } from "./recommended.ts"
 import { asMultiaddress, peerCause, withScheme } from "../../domain/HostAndPort.ts"
 

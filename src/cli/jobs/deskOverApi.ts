@@ -9,7 +9,7 @@ import { connectApi } from "../../prover/api/ApiClient.ts"
 import type { JobState } from "../../prover/jobs/Jobs.ts"
 import type { NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { apiTokenFile } from "../../prover/node/NodeFiles.ts"
-import { publishedIn } from "../runningNode.ts"
+import { publishedIn } from "../support/runningNode.ts"
 import type { Desk } from "./desk.ts"
 
 export const deskOverApi = Effect.fnUntraced(function*({ api, data }: NodeConfig) {

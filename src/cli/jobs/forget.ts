@@ -4,8 +4,8 @@
 import { Console, Effect, Schema } from "effect"
 import { Argument, Command } from "effect/cli"
 import { BlockNumber } from "../../domain/Amount.ts"
-import { configurationOrOperator } from "../configuration.ts"
-import { json } from "../output.ts"
+import { configurationOrOperator } from "../support/configuration.ts"
+import { json } from "../support/output.ts"
 import { openDesk } from "./desk.ts"
 import { countOf } from "../../domain/CountText.ts"
 

@@ -4,8 +4,8 @@
 import { Console, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { listed, ListedJob, ListedState } from "../../prover/jobs/FirstFormatJobs.ts"
-import { configurationOrOperator } from "../configuration.ts"
-import { json, moment, printLines, table } from "../output.ts"
+import { configurationOrOperator } from "../support/configuration.ts"
+import { json, moment, printLines, table } from "../support/output.ts"
 import { type Desk, openDesk } from "./desk.ts"
 import { hostOf } from "./lines.ts"
 

@@ -10,12 +10,12 @@ import { perform, proofCheck, proofSystemOf } from "../../prover/jobs/ProofJobs.
 import { keyFolders } from "../../prover/node/NodeConfig.ts"
 import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
 import { systemsContext } from "../../proofs/ProofSystem.ts"
-import { configurationOrOperator } from "../configuration.ts"
-import { json } from "../output.ts"
+import { configurationOrOperator } from "../support/configuration.ts"
+import { json } from "../support/output.ts"
 import { type Desk, job, openDesk } from "./desk.ts"
 import { seconds } from "./lines.ts"
 import { filesInMemory, ProofFiles } from "../../proofs/ProofFiles.ts"
-import * as Shared from "../sharedFlags.ts"
+import * as Shared from "../support/sharedFlags.ts"
 
 /** The job cannot be replayed here, for instance because the keys belong to another proof system. */
 export class ReplayImpossible extends Schema.TaggedError<ReplayImpossible>()("ReplayImpossible", { job: JobId, reason: Schema.String }) {

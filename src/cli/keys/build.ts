@@ -9,8 +9,8 @@ import type { BlockProgram } from "../../proofs/circom/CircuitParameters.ts"
 import { encodeHonkManifest } from "../../proofs/honk/HonkManifest.ts"
 import { keyProgress } from "./progress.ts"
 import { parametersFrom, size, sizes } from "./sizes.ts"
-import { digitsFlag } from "../typedFlag.ts"
-import * as Shared from "../sharedFlags.ts"
+import { digitsFlag } from "../support/typedFlag.ts"
+import * as Shared from "../support/sharedFlags.ts"
 
 /** A circom circuit was given for UltraHonk keys. */
 class CircuitNotInNoir extends Schema.TaggedError<CircuitNotInNoir>()("CircuitNotInNoir", { program: Schema.String }) {

@@ -8,7 +8,7 @@ import { encodeManifest } from "../../proofs/keys/CircuitManifest.ts"
 import { file, json, proceedings, ptau, sources } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"
-import { printLines } from "../output.ts"
+import { printLines } from "../support/output.ts"
 
 export const keysFinish = Command.make(
   "finish",

@@ -6,9 +6,9 @@ import { Argument, Flag } from "effect/cli"
 import { type Ceremony, type KeyManifest, parametersOf } from "../../proofs/keys/CircuitManifest.ts"
 import { circuitOptions } from "../../proofs/circom/CircuitParameters.ts"
 import { CeremonyRecord, nextContributor } from "../../proofs/keys/ceremony/CeremonyRecord.ts"
-import { digitsFlag } from "../typedFlag.ts"
-import { printLines } from "../output.ts"
-import * as Shared from "../sharedFlags.ts"
+import { digitsFlag } from "../support/typedFlag.ts"
+import { printLines } from "../support/output.ts"
+import * as Shared from "../support/sharedFlags.ts"
 
 export const file = Argument.String("file").pipe(Argument.withDescription("The latest file of the ceremony"))
 export const output = Shared.out.pipe(Flag.withDescription("New file to write"))

@@ -4,7 +4,7 @@
 import { Effect, Option, Schema } from "effect"
 import { Flag } from "effect/cli"
 import { devnetParameters, KeyParameters, maxDepth } from "../../proofs/circom/CircuitParameters.ts"
-import { typedFlag } from "../typedFlag.ts"
+import { typedFlag } from "../support/typedFlag.ts"
 
 const { ancestry, block } = devnetParameters
 

@@ -10,7 +10,7 @@ import { expectContribution } from "../../proofs/keys/ceremony/Ceremony.ts"
 import { contribution, json, proceedings } from "./proceedings.ts"
 import { keyProgress } from "./progress.ts"
 import { circuit } from "./sizes.ts"
-import { printLines } from "../output.ts"
+import { printLines } from "../support/output.ts"
 
 /** `keys verify` got a folder of another proof system than Groth16. */
 export class KeysNotCircom extends Schema.TaggedError<KeysNotCircom>()("KeysNotCircom", {

@@ -16,7 +16,7 @@ import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { inRollupsOrder, provingSystems } from "../../prover/node/ProofPorts.ts"
 import { readSpeed } from "../../rollup/config/Workload.ts"
 import { keyProgress } from "../keys/progress.ts"
-import { typedFlag } from "../typedFlag.ts"
+import { typedFlag } from "../support/typedFlag.ts"
 import { type Work, workOf } from "./otherWork.ts"
 
 const optional = <S extends Schema.Codec<unknown, unknown>>(name: string, schema: S, description: string): Flag.Flag<S["Type"] | undefined> =>

@@ -12,8 +12,8 @@ import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { keyProgress } from "../keys/progress.ts"
 import { calibrateMerging, TableForGroth16 } from "./merging.ts"
 import { requireWritable, writeProverGasTable } from "./tableFile.ts"
-import { printLines } from "../output.ts"
-import * as Shared from "../sharedFlags.ts"
+import { printLines } from "../support/output.ts"
+import * as Shared from "../support/sharedFlags.ts"
 
 const percent = (basisPoints: number): string => `${basisPoints > 0 ? "+" : ""}${(basisPoints / 100).toFixed(2)} %`
 

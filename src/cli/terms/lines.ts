@@ -11,7 +11,7 @@ import { spanText } from "../../domain/SpanText.ts"
 import { changedBy, costOf, type Plan, type RollupForecast } from "../../rollup/forecast/Forecast.ts"
 import { batchTimeOf } from "../../rollup/terms/NextChange.ts"
 import type { Survey } from "../../rollup/terms/Survey.ts"
-import { table } from "../output.ts"
+import { table } from "../support/output.ts"
 import { batchUnit, countText } from "../../domain/BatchWords.ts"
 
 export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch, schedule }: TermChange): object => ({

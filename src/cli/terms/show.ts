@@ -7,9 +7,9 @@ import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { firstRulesOf, mismatchOf, type TermChange, termsAt } from "../../domain/source/Terms.ts"
 import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
 import { readPlan, type Survey, surveyTerms } from "../../rollup/terms/Survey.ts"
-import { toStderr } from "../log.ts"
-import { json, print } from "../output.ts"
-import { rollupFile } from "../rollupFile.ts"
+import { toStderr } from "../support/log.ts"
+import { json, print } from "../support/output.ts"
+import { rollupFile } from "../support/rollupFile.ts"
 import { dueText, forecastLines, keptOf, termsJson, termsTable } from "./lines.ts"
 
 const remarkOn = (survey: Survey, all: ReadonlyArray<TermChange>, change: TermChange): string => {

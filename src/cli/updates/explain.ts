@@ -9,10 +9,10 @@ import { askAny } from "../../chains/ledger/Failover.ts"
 import { headerAt, LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { findUpdate } from "../../chains/l1/account/History.ts"
-import { configuration, readConfiguration } from "../configuration.ts"
-import { json, print, table } from "../output.ts"
-import { contractsIn } from "../proverAccount.ts"
-import { askNode } from "../runningNode.ts"
+import { configuration, readConfiguration } from "../support/configuration.ts"
+import { json, print, table } from "../support/output.ts"
+import { contractsIn } from "../support/proverAccount.ts"
+import { askNode } from "../support/runningNode.ts"
 
 /** L1 shows no update that proved the block. */
 class BlockUnproven extends Schema.TaggedError<BlockUnproven>()("BlockUnproven", { block: Schema.Int }) {

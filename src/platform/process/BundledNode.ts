@@ -27,7 +27,7 @@ export const findBundledNode = (): string | undefined => {
   return isRecentNode(version) ? join(folder, "bin", "node") : undefined
 }
 
-/** A terminal sends these to both processes. The commands ignore such a copy: `cli/signals.ts`. */
+/** A terminal sends these to both processes. The commands ignore such a copy: `cli/support/signals.ts`. */
 const passedOn: ReadonlyArray<NodeJS.Signals> = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]
 
 const endBy = (signal: NodeJS.Signals): void => {

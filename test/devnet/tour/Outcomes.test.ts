@@ -1,7 +1,7 @@
 /** Made-up events of L1. `Tour.long.test.ts` compares the sentences with a real chain. */
 import { Effect, Result, Runtime } from "effect"
 import { expect, it } from "vitest"
-import { requireOutcome } from "../../../src/cli/devnetReport.ts"
+import { requireOutcome } from "../../../src/cli/support/devnetReport.ts"
 import { raceOutcome, redundancyOutcome, treeOutcome, turnOutcome, voteOutcome } from "../../../src/devnet/tour/Outcomes.ts"
 import { first, second } from "../demo/news.ts"
 

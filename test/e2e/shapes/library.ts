@@ -6,7 +6,7 @@ import { Effect, Layer } from "effect"
 import { statSync } from "node:fs"
 import { parseArgs } from "node:util"
 import { concat, sha256 } from "viem"
-import { withLog } from "../../../src/cli/log.ts"
+import { withLog } from "../../../src/cli/support/log.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import * as Prover from "../../../src/prover/index.ts"
 

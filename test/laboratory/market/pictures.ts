@@ -5,7 +5,7 @@
  */
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
-import { table } from "../../../src/cli/output.ts"
+import { table } from "../../../src/cli/support/output.ts"
 import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
 import { rowsOf } from "../../../src/laboratory/market/Chart.ts"
 import { chartPicture } from "../../../src/laboratory/market/ChartPicture.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { renameSync, writeFileSync } from "node:fs"
-import { withServerLog } from "../../../src/cli/log.ts"
+import { withServerLog } from "../../../src/cli/support/log.ts"
 import { runMain } from "../../../src/platform/process/RunMain.ts"
 
 const [file, kind] = process.argv.slice(2)

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import { withLog } from "../../../src/cli/log.ts"
+import { withLog } from "../../../src/cli/support/log.ts"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { activeAlarm } from "../../../src/platform/monitor/Health.ts"
 import { conditionFamily } from "../../../src/platform/monitor/Metrics.ts"

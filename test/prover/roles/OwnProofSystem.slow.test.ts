@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
 import { concat } from "viem"
-import { type LogLine, withLog } from "../../../src/cli/log.ts"
+import { type LogLine, withLog } from "../../../src/cli/support/log.ts"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { connectRoles, startRoles } from "../../../src/prover/node/ProverNode.ts"
 import { ProofSystem, ProvingFailed } from "../../../src/proofs/ProofSystem.ts"

@@ -2,7 +2,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { execFileSync } from "node:child_process"
-import { readProposal } from "../../../src/cli/deciding.ts"
+import { readProposal } from "../../../src/cli/support/deciding.ts"
 import { safeFileOf } from "../../../src/rollup/decisions/SafeFile.ts"
 
 it("has the checksum that Safe's Transaction Builder computes", () => {

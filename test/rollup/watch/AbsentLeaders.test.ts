@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { watchLines } from "../../../src/cli/watchLines.ts"
+import { watchLines } from "../../../src/cli/support/watchLines.ts"
 import { absentLeadersIn } from "../../../src/rollup/watch/AbsentLeaders.ts"
 import { bob, statusOf } from "./readings.ts"
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { watchLines } from "../../../src/cli/watchLines.ts"
+import { watchLines } from "../../../src/cli/support/watchLines.ts"
 import { alice, bob, events, start, statusOf, summaryOf } from "./readings.ts"
 
 const at = { timestamp: BigInt(start / 1_000) }

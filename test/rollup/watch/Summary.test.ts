@@ -1,7 +1,7 @@
 import { Effect } from "effect"
 import { expect, it } from "vitest"
 import { L1Unavailable } from "../../../src/chains/l1/L1.ts"
-import { fitted, watchLines } from "../../../src/cli/watchLines.ts"
+import { fitted, watchLines } from "../../../src/cli/support/watchLines.ts"
 import { advanceWindow, emptyWindow } from "../../../src/rollup/watch/EventWindow.ts"
 import { conditionsOf, stillApplies } from "../../../src/rollup/watch/Findings.ts"
 import { parseStatus, statusJson } from "../../../src/rollup/watch/Status.ts"

@@ -8,7 +8,7 @@ import type { Difference, VaultBalances } from "../../../../src/domain/contracts
 import { Credited, type L1Event } from "../../../../src/chains/l1/Events.ts"
 import { L1PollInterval } from "../../../../src/chains/l1/view/Follower.ts"
 import { L1, L1Unavailable } from "../../../../src/chains/l1/L1.ts"
-import { withLog } from "../../../../src/cli/log.ts"
+import { withLog } from "../../../../src/cli/support/log.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { connectRoles, startRoles } from "../../../../src/prover/node/ProverNode.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"

@@ -1,0 +1,44 @@
+/**
+ * Writes the operator's cost of proving into a node's configuration file. All else in the file stays.
+ */
+import { Effect, FileSystem, Option } from "effect"
+import { isDeepStrictEqual } from "node:util"
+import { complete } from "../../platform/config/ConfigurationFields.ts"
+import { ConfigurationUnusable, parseDocument } from "../../platform/config/ConfigurationFile.ts"
+import { decodeText, encodingOf } from "../../platform/config/SmallFile.ts"
+
+/** Texts that may have the new cost in the right place. */
+const editsOf = (text: string, cost: bigint): ReadonlyArray<string> => {
+  const field = `"provingCost": "${cost}"`
+  const at = (pattern: RegExp, replace: (found: string) => string) =>
+    [...text.matchAll(pattern)].map(({ 0: found, index }) => text.slice(0, index) + replace(found) + text.slice(index + found.length))
+  return [
+    ...at(/"provingCost"\s*:\s*("[^"]*"|[\w.+-]+)/g, () => field),
+    ...at(/"flagging"\s*:\s*\{/g, (found) => `${found} ${field},`),
+    ...at(/\{/g, () => `{\n  "flagging": { ${field} },`)
+  ]
+}
+
+/** Encodes a text like the file that it came from. */
+const encodeLike = (original: Uint8Array, text: string): Uint8Array => {
+  const encoding = encodingOf(original)
+  if (!encoding.startsWith("utf-16")) return Buffer.from(text)
+  const bytes = Buffer.from(`\ufeff${text}`, "utf16le")
+  return encoding === "utf-16be" ? bytes.swap16() : bytes
+}
+
+export const saveCost = Effect.fnUntraced(function*(path: string, cost: bigint) {
+  const fs = yield* FileSystem.FileSystem
+  const file = yield* fs.realPath(path)
+  const bytes = yield* fs.readFile(file)
+  const wanted = complete({ flagging: { provingCost: `${cost}` } }, (yield* parseDocument(path, bytes)).json)
+  for (const text of editsOf(decodeText(bytes), cost)) {
+    const edited = yield* Effect.option(parseDocument(path, new TextEncoder().encode(text)))
+    if (!Option.exists(edited, ({ json }) => isDeepStrictEqual(json, wanted))) continue
+    // The file may have a provider's key in an address, so the new one gets the same permissions.
+    yield* fs.writeFile(`${file}.tmp`, encodeLike(bytes, text), { mode: (yield* fs.stat(file)).mode })
+    return yield* fs.rename(`${file}.tmp`, file)
+  }
+  const reason = `lignum cannot edit it without changing more: add "flagging": { "provingCost": "${cost}" } yourself`
+  return yield* new ConfigurationUnusable({ path, reason })
+})

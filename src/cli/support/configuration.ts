@@ -1,0 +1,134 @@
+/**
+ * Flags for the configuration of a node: its file, and one flag for each field.
+ */
+import { Effect, Option, Record } from "effect"
+import { Flag } from "effect/cli"
+import { existsSync } from "node:fs"
+import { ConfigFlags, flagNameOf } from "../../prover/node/ConfigFlags.ts"
+import { lacksSecretFile, type NodeConfig, nodeFields, readNodeConfig, readSources } from "../../prover/node/NodeConfig.ts"
+import { type Field, isSwitch, valueAt } from "../../platform/config/ConfigurationFields.ts"
+import { isDatabaseUrl } from "../../prover/store/DatabaseUrl.ts"
+import * as Shared from "./sharedFlags.ts"
+import { urlList } from "./urlFlags.ts"
+
+/** Fields whose flags the help of each command shows. `lignum config fields` lists all. */
+const usual: ReadonlyArray<string> = ["join", "data", "l1.url", "l1.keyFile"]
+
+export type FieldFlag = Flag.Flag<Option.Option<string>>
+
+const urls = (flag: Flag.Flag<string>): FieldFlag => Flag.map(urlList(flag), Option.fromUndefinedOr)
+
+/** The fields whose flags are also known to commands without a node's configuration. */
+const sharedFlags: Readonly<Record<string, FieldFlag>> = {
+  "l1.url": urls(Shared.l1),
+  "ledger.url": urls(Shared.ledger),
+  "l1.passwordFile": Flag.optional(Shared.l1PasswordFile),
+  "proving.keys": Flag.optional(Flag.withAlias(Shared.keys, "proving-keys"))
+}
+
+const ownFlag = (field: Field): FieldFlag => {
+  return Flag.optional(isSwitch(field) ? Flag.map(Flag.Boolean(field.flag), String) : Flag.String(field.flag))
+}
+
+const flagOf = (field: Field): FieldFlag => {
+  const flag = Flag.withDescription(sharedFlags[field.name] ?? ownFlag(field), field.description)
+  return usual.includes(field.name) ? flag : Flag.withHidden(flag)
+}
+
+export const configuration = {
+  config: Shared.config.pipe(
+    Flag.withDescription("Configuration file (default prover.json); see `lignum config fields`"),
+    Flag.optional
+  ),
+  fields: Object.fromEntries(nodeFields.map((field) => [field.name, flagOf(field)]))
+}
+
+/** The same flags for commands that also work on what an operator's hosts share. */
+export const configurationOrOperator = {
+  ...configuration,
+  fields: {
+    ...configuration.fields,
+    // `node` and `jobs replay` have a `--keys` that needs no configuration.
+    "proving.keys": Flag.String("proving-keys").pipe(Flag.withHidden, Flag.optional),
+    join: Shared.join.pipe(Flag.withDescription("Rollup's join.json. A postgres:// URL here works like --database-file"), Flag.optional)
+  },
+  joinFile: Flag.String("database-file").pipe(
+    Flag.withAlias("join-file"),
+    Flag.withDescription("File of mode 600 with the postgres:// URL of an operator's hosts"),
+    Flag.optional
+  )
+}
+
+export interface Configuration {
+  readonly config: Option.Option<string>
+  /** What the flags say, by the fields' names. */
+  readonly fields: Readonly<Record<string, Option.Option<string>>>
+}
+
+/** The file that `lignum init` writes, unless it is told another one. */
+export const usualFile = "prover.json"
+
+/** Fields that say which node is meant. */
+const identifying = nodeFields.filter(({ name }) => ["join", "data", "rollup"].includes(name))
+
+/** Whether a flag or a variable says which node is meant, so that no file is needed. */
+export const namesNode = ({ fields }: Configuration): boolean =>
+  identifying.some(({ name, variable }) => Option.isSome(fields[name] ?? Option.none()) || (process.env[variable] ?? "") !== "")
+
+/** The configuration file: that of `--config`, or else the usual one in the working directory, if nothing else names a node. */
+export const fileOf = (flags: Configuration): Option.Option<string> =>
+  Option.orElse(flags.config, () => !namesNode(flags) && existsSync(usualFile) ? Option.some(usualFile) : Option.none())
+
+/** Splits `--join`, which may name an operator's database instead of a rollup's `join.json`. */
+export const splitJoin = ({ join = Option.none(), ...fields }: Configuration["fields"]) =>
+  Option.exists(join, isDatabaseUrl) ? { database: join, fields } : { database: Option.none<string>(), fields: { join, ...fields } }
+
+/** Whether a value is a URL with more than a host, or stands in the place of a secret's file. */
+const mayBeSecret = (field: Field, text: string): boolean =>
+  lacksSecretFile(field, text) || (text.includes("://") && !text.split(",").every((url) => /^https?:\/\/[^/?#@]+\/?$/.test(url)))
+
+/** The flags that name the configuration, for commands in messages. Those reach the log and the API, so secrets are masked. */
+export const flagsOf = ({ config, fields }: Configuration): ReadonlyArray<string> => [
+  ...Option.toArray(fileOf({ config, fields })).flatMap((file) => ["--config", file]),
+  ...nodeFields.flatMap((field) =>
+    Option.toArray(fields[field.name] ?? Option.none()).flatMap((text) =>
+      isSwitch(field) ? [text === "true" ? `--${field.flag}` : `--no-${field.flag}`] : [flagNameOf(field), mayBeSecret(field, text) ? "YOUR_VALUE" : text]
+    )
+  )
+]
+
+/** Lets commands in messages name the configuration as the user did. */
+export const nameConfiguration = (flags: Configuration) => Effect.provideService(ConfigFlags, flagsOf(flags))
+
+const given = (flags: Configuration) => [Option.getOrUndefined(fileOf(flags)), Record.getSomes(flags.fields)] as const
+
+/** A limit below this many wei has probably lost its unit. */
+const suspiciouslyLow = 1_000_000n
+
+/** The limits that take a bare number as wei, with the unit that people mean. */
+const limitUnits: Readonly<Record<string, string>> = {
+  "buying.dailyBudget": "ETH",
+  "settling.dailyBudget": "ETH",
+  "settling.grossDailyBudget": "ETH",
+  "settling.maxLoss": "ETH",
+  "settling.maxFeePerGas": "gwei",
+  "settling.maxPriorityFeePerGas": "gwei",
+  "work.lossAllowance": "ETH"
+}
+
+/** What a limit keeps the node from, by its section. */
+const limited: Readonly<Record<string, string>> = { buying: "buy", settling: "send", work: "unblock" }
+
+const warnOfLowLimits = (node: NodeConfig): Effect.Effect<void> =>
+  Effect.forEach(Object.entries(limitUnits), ([name, unit]) => {
+    const wei = valueAt(node, name)
+    if (typeof wei !== "bigint" || wei === 0n || wei >= suspiciouslyLow) return Effect.void
+    const effect = `the node may ${limited[name.split(".")[0]!]} nothing`
+    return Effect.logWarning(`${name} is only ${wei} wei, so ${effect}: if you mean ${unit}, write "${wei} ${unit}"`)
+  }, { discard: true })
+
+/** Reads the configuration that the flags, the environment and the file give. */
+export const readConfiguration = (flags: Configuration) => Effect.tap(readNodeConfig(...given(flags)), warnOfLowLimits)
+
+/** Reads where the configuration comes from. */
+export const readConfigurationSources = (flags: Configuration) => readSources(...given(flags))

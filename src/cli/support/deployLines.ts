@@ -1,0 +1,60 @@
+/**
+ * Shows a deployment before it is sent: the verdict, the warnings, the permanent values, and then the figures.
+ */
+import { gwei } from "../../domain/Ether.ts"
+import { explainLiveness, keepsPace, type LivenessTerms, liveUpTo, paysUpTo } from "../../domain/fees/Liveness.ts"
+import { counted } from "../../platform/monitor/Health.ts"
+import type { Fact } from "../../rollup/config/Fact.ts"
+import type { Preview } from "../../rollup/deploy/Preview.ts"
+import { table } from "./output.ts"
+
+/** What follows from a rollup's file for provers with default settings. */
+export interface Outlook {
+  readonly risks: ReadonlyArray<string>
+  readonly nodes: LivenessTerms | undefined
+}
+
+const livenessFacts = (nodes: LivenessTerms): ReadonlyArray<Fact> => {
+  const limit = (name: string, provers: number, confirmsEarnings: boolean, who: string): Fact => {
+    const { baseFee, limitedBy } = liveUpTo({ ...nodes, confirmsEarnings }, provers)
+    return [name, gwei(baseFee, 3), `${who} (limit: settling.${limitedBy})`]
+  }
+  return [
+    limit("live up to", 3, false, "with three provers, one L1 provider each"),
+    limit("", 3, true, "with three provers, two L1 providers each"),
+    limit("", 1, false, "with one prover and one L1 provider"),
+    limit("", 1, true, "with one prover and two L1 providers"),
+    ["pays up to", gwei(paysUpTo(nodes, 3, 0n), 3), "above it, three provers lose money at the floor price"]
+  ]
+}
+
+const lagWarnings = (nodes: LivenessTerms, { baseFee = 0n }: Preview): ReadonlyArray<string> => {
+  if (!keepsPace(nodes, 3)) return [explainLiveness(nodes)]
+  const lags = (confirmsEarnings: boolean): boolean => liveUpTo({ ...nodes, confirmsEarnings }, 3).baseFee < baseFee
+  const unless = lags(true) ? "they raise their limits" : "each has two L1 providers"
+  return lags(false) ? [`at the present base fee, three provers with default nodes fall behind unless ${unless}`] : []
+}
+
+const livenessNote: ReadonlyArray<string> = [
+  "\"Live up to\" is the highest base fee at which default nodes delay no update.",
+  "Earnings offset a node's budget only if two L1 providers confirm them."
+]
+
+export const deployWarnings = (preview: Preview, { nodes, risks }: Outlook): ReadonlyArray<string> => {
+  return [...preview.warnings, ...risks, ...nodes === undefined ? [] : lagWarnings(nodes, preview)]
+}
+
+export const deployLines = (preview: Preview, outlook: Outlook, dryRun: boolean): ReadonlyArray<string> => {
+  const [{ nodes }, warnings] = [outlook, deployWarnings(preview, outlook)]
+  const isLive = nodes !== undefined && keepsPace(nodes, 3)
+  const state = preview.isDeployed ? "The deployed contracts match the file" : "The rollup can be deployed"
+  const verdict = warnings.length === 0 ? `✓ ${state}.` : `▲ ${state}, with ${counted(warnings.length, "warning")}.`
+  const paragraphs = [
+    [dryRun ? `${verdict} This was a dry run: nothing was sent, and no file was written.` : verdict],
+    warnings.map((warning) => `WARN ${warning}`),
+    preview.permanent ? ["These values can never change:", ...table(preview.permanent)] : [],
+    table([...isLive ? livenessFacts(nodes) : [], ...preview.facts]),
+    isLive ? livenessNote : []
+  ]
+  return paragraphs.flatMap((lines) => lines.length === 0 ? [] : [...lines, ""])
+}

@@ -1,0 +1,36 @@
+/**
+ * The lines of `lignum status` about led runs (ST-12).
+ */
+import type { Unit } from "../../domain/BatchWords.ts"
+import { countOf } from "../../domain/CountText.ts"
+import type { Address } from "../../domain/Hash.ts"
+import type { Leading } from "../../domain/settling/Leading.ts"
+import { dim, section, yellow } from "../../platform/monitor/Terminal.ts"
+import { moment } from "./output.ts"
+
+const shownMisses = 3
+
+const ownLine = ({ own, restsUntil }: Leading, { one }: Unit): string => {
+  if (own !== null) return `this node has booked the run up to ${one} ${own.lastBlock}`
+  if (restsUntil === null) return dim("this node has no booking")
+  return yellow(`this node rests after its missed runs, and books again at ${moment(restsUntil)} UTC, or after \`lignum jobs retry --all\``)
+}
+
+function* linesOf(leading: Leading, me: Address, unit: Unit): Generator<string> {
+  const { missed, next, rotates } = leading
+  const name = (prover: Address): string => prover === me ? "this node" : prover
+  yield next === null
+    ? dim("no prover leads a run, so any may settle")
+    : `${name(next.leader)} leads the run up to ${unit.one} ${next.lastBlock}`
+  if (next?.deputy) yield dim(`its deputy is ${name(next.deputy)}`)
+  if (!rotates) yield ownLine(leading, unit)
+  for (const { lastBlock, prover, runs } of missed.slice(-shownMisses)) {
+    const text = `${name(prover)} has missed ${countOf(runs, "run")}, the last up to ${unit.one} ${lastBlock}`
+    yield prover === me ? yellow(text) : dim(text)
+  }
+  if (missed.length > shownMisses) yield dim(`and ${missed.length - shownMisses} more: lignum status --json`)
+}
+
+export const leadingLines = (leading: Leading | undefined, me: Address, unit: Unit): ReadonlyArray<string> => {
+  return leading === undefined ? [] : section("runs", [...linesOf(leading, me, unit)])
+}

@@ -1,0 +1,159 @@
+/**
+ * `lignum devnet --source URL`: checks a team's chain, settles it on a local L1, and tells what happens.
+ */
+import { Console, Effect, Option, Schema, Stream } from "effect"
+import { join } from "node:path"
+import { rulesForRun } from "../../devnet/rehearsal/ChainRules.ts"
+import { governorKey, readChoices, type RehearsalConfig, urlOf } from "../../devnet/rehearsal/Files.ts"
+import { type Rehearsal, startRehearsal } from "../../devnet/rehearsal/Rehearsal.ts"
+import { waitOf, waitText } from "../../devnet/rehearsal/Waiting.ts"
+import { withDevnetNames } from "../../domain/DevnetNames.ts"
+import { shortAmount } from "../../domain/Ether.ts"
+import { shellCommand } from "../../domain/ShellCommand.ts"
+import type { DeployedSource, SourceRules } from "../../domain/source/SourceChain.ts"
+import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { concernsProofs, reviewSource } from "../../rollup/deploy/SourceReview.ts"
+import { openSource } from "../../rollup/sources/openSource.ts"
+import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
+import { SourceSection } from "../../rollup/sources/SourceSection.ts"
+import { type Status, statusJson, type Summary } from "../../rollup/watch/Status.ts"
+import { reportSource } from "../check/source.ts"
+import { toStderr, withSentences } from "./log.ts"
+import { table } from "./output.ts"
+import { endAtSecondSignal, stoppable } from "./signals.ts"
+import { countOf } from "../../domain/CountText.ts"
+
+export interface RehearsalFlags extends RehearsalConfig {
+  readonly untilUpdates: number | undefined
+  readonly json: boolean
+}
+
+/** With a fault in one of these, no batch would settle. `deploy` warns of the others. */
+const vital: ReadonlyArray<string> = ["final block", "start", "client", "witnesses"]
+
+const finalityText = ({ finality = "finalized", kind }: SourceRules): string => {
+  if (kind !== "evm") return "as its blocks become final"
+  return typeof finality === "number" ? `at a depth of ${countOf(finality, "block")}` : `up to its "${finality}" block`
+}
+
+const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): ReadonlyArray<string> => {
+  const { governor, l1, post, provers, source, validators, watch } = rehearsal
+  return [
+    "",
+    ...table([
+      ["proofs", keys ?? "MOCKS, which execute nothing. Name your key folder with --keys"],
+      ["chain", `from block ${source.start.height + 1} on, ${finalityText(source)}`],
+      ["L1", l1],
+      ...governor === undefined ? [] : [["governor", `${governor}, whose key is ${join(folder, governorKey)}`]],
+      ...[watch, post, ...validators, ...provers].map((server) => [server.name, urlOf(server)]),
+      ["to read", `${rehearsal.folder}, which has each program's files and log`],
+      ["to edit", `${join(folder, "rollup.json")} and prover.json, for the next run`],
+      ["to try", `kill $(${shellCommand("cat", join(rehearsal.folder, "prover-1.pid")).slice(1, -1)})`]
+    ]),
+    "",
+    "Ctrl-C stops everything"
+  ]
+}
+
+const settledLine = ({ provers, settling }: Summary): string => {
+  const earnings = provers.filter(({ earnedWei }) => earnedWei > 0n).map(({ address, earnedWei }) => `${withDevnetNames(address)} ${shortAmount(earnedWei)}`)
+  const height = settling.settledHeight ? `, up to block ${settling.settledHeight}` : ""
+  return `L1 has settled batch ${settling.settledBlock}${height}. Earned: ${earnings.toSorted().join(", ")}`
+}
+
+const updatesIn = (status: Status | undefined): number => status?.rollup?.provers.reduce((sum, { updates }) => sum + updates, 0) ?? 0
+
+/** Logs what has changed since the last look, and returns the newest status of `watch`. */
+const makeLook = ({ post, statusOf, validators, watch }: Rehearsal): Effect.Effect<Status | undefined> => {
+  let newest: Status | undefined
+  let warned: ReadonlySet<string> = new Set()
+  return Effect.gen(function*() {
+    const before = newest?.rollup?.settling
+    const statuses = yield* Effect.forEach([watch, post, ...validators], statusOf, { concurrency: "unbounded" })
+    newest = Option.getOrUndefined(statuses[0]!) ?? newest
+    // All validators read one node, so they have the same alarms.
+    const alarms = new Map(statuses.flatMap(Option.toArray).flatMap(({ alarms }) => alarms.map((it) => [it.code, it] as const)))
+    for (const { code, cure, message } of alarms.values()) {
+      if (!warned.has(code)) yield* Effect.logWarning(withDevnetNames(`${code}: ${message}. ${cure}`))
+    }
+    warned = new Set(alarms.keys())
+    if (!newest?.rollup) return newest
+    const { checkpointedBlock, settledBlock } = newest.rollup.settling
+    if (checkpointedBlock > (before?.checkpointedBlock ?? 0)) yield* Effect.logInfo(`the validators have signed batch ${checkpointedBlock}`)
+    if (settledBlock > (before?.settledBlock ?? 0)) yield* Effect.logInfo(settledLine(newest.rollup))
+    return newest
+  })
+}
+
+/** A busy chain passes most steps in a moment, so only a wait that lasts so many looks is logged. */
+const lastingLooks = 3
+
+/** Returns a function that logs what the rehearsal waits for, whenever that changes. */
+const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSource) {
+  const source = yield* openSource(rules, node)
+  const newest = source.head === undefined ? source.finalHeight : Effect.map(source.head, ({ height }) => height)
+  const heights = Effect.all({ final: source.finalHeight, newest }).pipe(
+    Effect.timeout("5 seconds"),
+    Effect.orElseSucceed(() => undefined)
+  )
+  let settledHeight = rules.start.height
+  let last = { step: "", looks: 0 }
+  return Effect.fnUntraced(function*(status: Status | undefined) {
+    const { checkpointedBlock = 0, settledBlock = 0, settledHeight: told } = status?.rollup?.settling ?? {}
+    settledHeight = told ?? settledHeight
+    const progress = { chain: yield* heights, settledHeight, checkpointedBatch: checkpointedBlock, settledBatch: settledBlock }
+    const wait = waitOf(progress, rules.finality)
+    last = { step: wait.step, looks: wait.step === last.step ? last.looks + 1 : 1 }
+    if (last.looks === lastingLooks) yield* Effect.logInfo(waitText(wait))
+  })
+})
+
+/** Stand-in proofs need none of this, so the rehearsal goes on. */
+const needsOfRealProofs = (findings: ReadonlyArray<SourceFinding>): string => {
+  const lacks = findings.flatMap((finding) => "cure" in finding ? [finding.subject] : [])
+  const needs = "real proofs would need Ethereum's rules, and witnesses from the node's `debug` API. Mock proofs need neither."
+  return lacks.length === 0
+    ? `${needs} \`lignum check source\` says whether your node has both`
+    : `${needs} These checks fail for your node: ${lacks.join(", ")}. \`lignum check source\` says how to set a node up`
+}
+
+const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
+  yield* Effect.logInfo("checking the chain")
+  const choices = yield* readChoices(given)
+  const decode = decodeConfiguration(Schema.Struct({ source: SourceSection }), join(given.folder, "rollup.json"))
+  const { source: stated } = yield* decode({ source: choices.rollup["source"] })
+  const rules = yield* rulesForRun(given, stated)
+  const all = yield* reviewSource({ source: { ...stated, ...rules, witnesses: true } }, given.source, { isNew: true })
+  const readsWitnesses = rules.witnesses ?? stated.witnesses ?? true
+  const findings = all.filter((finding) => readsWitnesses || !concernsProofs(finding))
+  if (findings.some(({ result, subject }) => result === "fault" && vital.includes(subject))) {
+    yield* reportSource(findings, given.json)
+  }
+  if (!readsWitnesses && all.some(concernsProofs)) yield* Effect.logInfo(needsOfRealProofs(all.filter(concernsProofs)))
+  return yield* startRehearsal(given, choices, rules)
+})
+
+const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.Effect<void>) {
+  const { json, untilUpdates = Infinity } = given
+  const rehearsal = yield* Effect.raceFirst(begin(given), Effect.as(stopped, undefined))
+  if (rehearsal === undefined) return
+  welcomeLines(given, rehearsal).forEach(toStderr)
+  const look = makeLook(rehearsal)
+  const logWait = yield* makeWaitLog(given.source, rehearsal.source)
+  // Only `watch` counts the updates, so a script would wait for ever without it.
+  const needed = untilUpdates === Infinity ? undefined : rehearsal.watch.name
+  yield* Effect.raceAllFirst([
+    Effect.repeat(Effect.delay(Effect.tap(look, logWait), "1 second"), { until: (status) => updatesIn(status) >= untilUpdates }),
+    Stream.runForEach(rehearsal.ends, (ended) => {
+      return ended.error === undefined && ended.program !== needed ? Effect.logWarning(ended.message) : ended
+    }),
+    stopped
+  ])
+  const status = yield* look
+  if (json && status !== undefined) yield* Console.log(statusJson(status))
+}, Effect.scoped)
+
+export const rehearse = Effect.fnUntraced(function*(given: RehearsalFlags) {
+  yield* endAtSecondSignal(130, () => toStderr("stopping: press Ctrl-C again to end at once"))
+  yield* stoppable((stopped) => withSentences(run(given, stopped)))
+})

@@ -1,0 +1,31 @@
+/**
+ * The flag that names a rollup's configuration.
+ */
+import { Effect, Option } from "effect"
+import { Flag } from "effect/cli"
+import { existsSync } from "node:fs"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import * as Shared from "./sharedFlags.ts"
+
+const usualRollupFile = "rollup.json"
+
+export const rollupFile: Flag.Flag<string> = Shared.config.pipe(
+  Flag.withDescription(`The rollup's configuration (default ${usualRollupFile})`),
+  Flag.withDefault(usualRollupFile)
+)
+
+/**
+ * Applies the default, for a command whose other arguments could have named the rollup, and did not.
+ *
+ * @param alternative what the user can give instead
+ */
+export const findRollupFile = (
+  config: Option.Option<string>,
+  alternative: string
+): Effect.Effect<string, ConfigurationUnusable> =>
+  Effect.suspend(() => {
+    if (Option.isSome(config)) return Effect.succeed(config.value)
+    if (existsSync(usualRollupFile)) return Effect.succeed(usualRollupFile)
+    const reason = `the file does not exist. Name the rollup with --config FILE, or with ${alternative}`
+    return Effect.fail(new ConfigurationUnusable({ path: usualRollupFile, reason }))
+  })

@@ -1,0 +1,13 @@
+/**
+ * Finds the node of a rollup's source. The variable may be set for another program, so a rollup without one ignores it.
+ */
+import { Effect } from "effect"
+import { valueAt } from "../../platform/config/ConfigurationFields.ts"
+import { readDocument } from "../../platform/config/ConfigurationFile.ts"
+import { statedIn } from "../../rollup/config/readRollupFile.ts"
+import { sourceVariable } from "./urlFlags.ts"
+
+export const nodeFor = Effect.fnUntraced(function*(config: string, flag: string | undefined) {
+  const hasSource = valueAt(statedIn(yield* readDocument(config)), "source") !== undefined
+  return flag ?? (hasSource ? yield* sourceVariable : undefined)
+})

@@ -1,0 +1,134 @@
+/**
+ * Shows the state of a node, so that one look says whether all is well.
+ */
+import sliceAnsi from "slice-ansi"
+import { explainPeers } from "../../prover/api/explainPeers.ts"
+import type { NodeState } from "../../prover/api/NodeState.ts"
+import { alarmLines, bold, dim, green, marked, section, yellow } from "../../platform/monitor/Terminal.ts"
+import { chainLine, childMark, provingLine } from "../../prover/api/TerminalParts.ts"
+import { heightText, kindText, unitFor } from "../../domain/BatchWords.ts"
+import { ether, shortAmount } from "../../domain/Ether.ts"
+import { asFarAsKnown, hostText, lacksDatabase, lacksL1, lacksLedger, lacksText, profitCaveats, verdictOf } from "../../prover/api/Verdict.ts"
+import { type Profit, totalGas } from "../../domain/outbox/Profit.ts"
+import { leadingLines } from "./leadingLines.ts"
+import { moment } from "./output.ts"
+import { countWorkers } from "../../prover/api/Workers.ts"
+import { withPlainTexts } from "../../platform/errors/PlainText.ts"
+import { explainShare, explainSlowness } from "../../domain/planning/WorkShare.ts"
+import { countOf } from "../../domain/CountText.ts"
+import { explainAllowance } from "../../domain/planning/LossAllowance.ts"
+
+const unknown = [dim("not known yet")]
+
+const duration = (milliseconds: number): string => {
+  const minutes = Math.floor(milliseconds / 60_000)
+  return minutes < 60 ? `${minutes} min` : minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / 1_440)} days`
+}
+
+const verdictLine = ({ chain, node }: NodeState, now: number): string => {
+  const { level, text } = verdictOf(node, chain !== null)
+  return `${marked[level](text)}  ${bold(`prover ${node.account}`)}  ${dim(`up for ${duration(now - node.startedAt)}`)}`
+}
+
+const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArray<string> => {
+  if (chain === null) return section("chain", unknown)
+  const { checkpoints, head, provenTo, settledHeight, tip, waiting } = chain
+  const progress = `${unitFor(settledHeight).one} ${head.number}, proven to ${provenTo.number}, settled to ${tip.number}${heightText(settledHeight)}`
+  const marks = { tip: tip.number, provenTo: provenTo.number, checkpoints: new Set(checkpoints.map(({ number }): number => number)) }
+  return [
+    chainLine(forest.blocks.map(({ number }) => number), marks, columns),
+    ...section("", [
+      dim(`${progress}; ${waiting} ${waiting === 1 ? "checkpoint waits" : "checkpoints wait"}`)
+    ])
+  ]
+}
+
+const provingLines = ({ chain, node, work }: NodeState, now: number): ReadonlyArray<string> => {
+  if (work === null) return section("proving", unknown)
+  const { hosts, idle, quarantined, running, share } = work
+  const unit = unitFor(chain?.settledHeight)
+  const { all, busy } = countWorkers(work)
+  return section("proving", [
+    ...running.map((proof) => provingLine({ ...proof, kind: kindText(proof.kind, unit) }, hosts.length > 1, now)),
+    ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${asFarAsKnown(node, idle)}`)],
+    ...hosts.flatMap(({ name, slowness }) => slowness ? [dim(`${name} seems ${slowness} times as slow as the fastest host, or more`)] : []),
+    // A node that proves every block has nothing to learn from it.
+    ...share && share.proved < share.blocks ? [dim(explainShare(share, unit))] : [],
+    ...share?.slow ? [yellow(explainSlowness(share.slow, unit))] : [],
+    ...quarantined === 0 ? [] : [yellow(`${countOf(quarantined, "job")} failed: lignum jobs list --state quarantined`)]
+  ])
+}
+
+const settlingLines = ({ node, settling }: NodeState): ReadonlyArray<string> =>
+  section(
+    "settling",
+    settling === null ? unknown : [
+      settling.waits ? dim(asFarAsKnown(node, settling.activity)) : settling.activity,
+      // One fault of L1 can stop both updates and redundant proofs.
+      ...settling.redundancy === null || settling.redundancy.activity === settling.activity
+        ? []
+        : [dim(settling.redundancy.activity)]
+    ]
+  )
+
+const profitLines = (profit: Profit): ReadonlyArray<string> => {
+  const gas = totalGas(profit)
+  const costs = `${ether(gas)} of gas${profit.proofs === undefined ? "" : ` and ${ether(profit.proofs)} for proofs`}`
+  const sum = `${bold(ether(profit.credited - gas - (profit.proofs ?? 0n)))} after ${costs}, since ${moment(profit.since)} UTC`
+  return [sum, ...profitCaveats(profit).map(dim)]
+}
+
+const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
+  ...section("profit", earnings?.profit === undefined ? unknown : profitLines(earnings.profit)),
+  ...section(
+    "earnings",
+    earnings === null ? unknown : [
+      `${bold(ether(earnings.claimable))} to claim, ${earnings.snapshotAt === undefined ? "" : "at least "}` +
+      `${ether(earnings.earned ?? earnings.credited)} earned in all` +
+      (earnings.expected === 0n ? "" : `, ${ether(earnings.expected)} on the way`) +
+      (earnings.balance === null ? "" : `; ${ether(earnings.balance)} for gas`),
+      ...earnings.refunded === undefined ? [] : [`gas refunds of ${ether(earnings.refunded)} do not count as earned`],
+      ...earnings.settlementFund === undefined ? [] : [dim(`the rollup's settlement fund holds ${ether(earnings.settlementFund)}`)]
+    ]
+  ),
+  ...section(
+    "price",
+    price === null ? unknown : [
+      `${shortAmount(price.price, price.reservationPrice)} per prover gas` +
+      (price.reservationPrice === 0n ? "" : `; this node asks for ${shortAmount(price.reservationPrice, price.price)}`) +
+      (price.flagging === null ? "" : `; ${price.flagging}`),
+      ...price.lossAllowance === undefined ? [] : [explainAllowance(price.lossAllowance)]
+    ]
+  )
+]
+
+const hostLines = ({ node: { hosts = [], version } }: NodeState): ReadonlyArray<string> => {
+  const width = Math.max(...hosts.map(({ name }) => name.length))
+  const lines = hosts.map((host) => {
+    const text = `${host.name.padEnd(width)}  ${hostText(host)}`
+    if (host.goneSince !== null) return yellow(`✗ ${text}, gone since ${moment(host.goneSince)} UTC`)
+    if (host.lacks !== undefined) return yellow(`! ${text}; ${lacksText(host.lacks)}`)
+    return `${green("●")} ${text}${host.version === version ? "" : dim(`  lignum ${host.version ?? "0.5.0 or earlier"}`)}`
+  })
+  return section("hosts", lines)
+}
+
+/** The state as lines of a terminal, at a time in milliseconds since 1970. */
+export const statusLines = (reported: NodeState, now: number, columns: number): ReadonlyArray<string> => {
+  const state = withPlainTexts(reported)
+  const { node: { roles }, peers } = state
+  const fit = (line: string) => sliceAnsi(line, 0, columns)
+  const isOutdated = lacksL1(state.node) || lacksLedger(state.node) || lacksDatabase(state.node)
+  const details = [
+    ...isOutdated ? [yellow(`${asFarAsKnown(state.node, "The last state")}:`)] : [],
+    ...chainLines(state, columns),
+    ...provingLines(state, now),
+    ...settlingLines(state),
+    ...leadingLines(state.settling?.leading, state.node.account, unitFor(state.chain?.settledHeight)),
+    ...moneyLines(state),
+    ...section("peers", peers === null ? unknown : [explainPeers(peers)]),
+    ...section("roles", [roles.map(childMark).join("  ")])
+  ]
+  // Alarms are not cut, because they end with the command to run. Nor are hosts, whose last role is often the settler.
+  return [fit(verdictLine(state, now)), ...alarmLines(state.node.alarms), "", ...details.map(fit), ...hostLines(state)]
+}

@@ -1,0 +1,50 @@
+/**
+ * Shows a rollup in a terminal: the verdict, the alarms, and then the figures.
+ */
+import { alarmLines, bold, dim, marked, wrap } from "../../platform/monitor/Terminal.ts"
+import { moneyFigures, progressText, proverCells, proverColumns, proversText, roleFigures, settlingFigures, wayOf } from "../../rollup/watch/Figures.ts"
+import type { Status, Summary } from "../../rollup/watch/Status.ts"
+import { moment, table } from "./output.ts"
+import { withPlainTexts } from "../../platform/errors/PlainText.ts"
+import { mockWarning } from "../../domain/MockProofs.ts"
+import { devnetName } from "../../domain/DevnetNames.ts"
+
+const figureLines = (summary: Summary): ReadonlyArray<string> =>
+  table(
+    [...settlingFigures(summary), ...moneyFigures(summary), ...roleFigures(summary)].flatMap(({ address, name, note, value }) => [
+      [dim(name), bold(value), note],
+      ...address === undefined ? [] : [[dim(" "), bold(" "), address]]
+    ]),
+    Infinity
+  )
+
+const proverLines = (summary: Summary, chainId: number, columns: number): ReadonlyArray<string> => {
+  const rows = summary.provers.map((prover) => {
+    const name = columns < 120 ? devnetName(prover.address, chainId) ?? prover.address.slice(0, 8) : prover.address
+    return [name, ...proverCells(summary, prover), prover.isRegistered === false ? "unregistered" : ""]
+  })
+  const [head = "", ...body] = table([["prover", ...proverColumns(summary), ""], ...rows], Infinity)
+  return [`Provers: ${proversText(summary)}.`, ...rows.length === 0 ? [] : [dim(head), ...body]]
+}
+
+const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
+  const { alarms, chainId, isStale, readAt, registry, rollup, verdict } = status
+  const top = [
+    `${marked[verdict.level](verdict.text)}  ${dim(`rollup ${registry} on chain ${chainId}`)}`,
+    ...status.mockProofs ? [mockWarning] : [],
+    ...alarmLines(alarms)
+  ]
+  if (rollup === null || readAt === null) return top
+  const progress = isStale ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.` : progressText(rollup)
+  const way = `Last blocks: ${wayOf(rollup).map(([step, height]) => `${step} ${height}`).join(" > ")}`
+  return [...top, "", progress, way, "", ...figureLines(rollup), "", ...proverLines(rollup, chainId, columns)]
+}
+
+export const watchLines = (status: Status, columns: number): ReadonlyArray<string> => {
+  return allLines(withPlainTexts(status), columns).flatMap((line) => wrap(line, columns))
+}
+
+/** A terminal that is too low would scroll the verdict away, so the view loses its end instead. */
+export const fitted = (lines: ReadonlyArray<string>, rows: number): ReadonlyArray<string> => {
+  return lines.length <= rows ? lines : [...lines.slice(0, rows - 1), dim("… enlarge the terminal, or use --once")]
+}
