@@ -1,12 +1,12 @@
 /**
- * The offers of one transaction, for the `TxManager`. `domain/outbox/NextBid.ts` decides their terms.
+ * The offers of one transaction, for the `TxManager`. `NextBid.ts` decides their terms.
  */
 import { Clock, Effect, Result } from "effect"
 import { max, min } from "effect/BigInt"
 import { ether, gwei } from "../../../domain/Ether.ts"
 import { type Bid, marketWithin, type NoBid, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type Fees, type GasMarket, usualMaxFeePerGas, usualMaxPriorityFeePerGas } from "../../../domain/outbox/GasPolicy.ts"
-import { type LastOffer, type NextBid, nextBid, type Outbid, type Purpose } from "../../../domain/outbox/NextBid.ts"
+import { type LastOffer, type NextBid, nextBid, type Outbid, type Purpose } from "./NextBid.ts"
 import { emptyGas, gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 import type { SignedTransaction } from "../L1.ts"
 import { aboutMempool } from "../providers/ErrorWords.ts"

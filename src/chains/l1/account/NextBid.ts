@@ -8,10 +8,10 @@
  */
 import { Result } from "effect"
 import { max, min } from "effect/BigInt"
-import type { Bid, Candidate, Funds, NoBid, SenderLimits } from "./Bid.ts"
-import { bidFor, ifAffordable, marketWithin, savesLastRaises } from "./Bid.ts"
-import { type Fees, raised, stopLoss } from "./GasPolicy.ts"
-import { gasLimit } from "./TransactionSize.ts"
+import type { Bid, Candidate, Funds, NoBid, SenderLimits } from "../../../domain/outbox/Bid.ts"
+import { bidFor, ifAffordable, marketWithin, savesLastRaises } from "../../../domain/outbox/Bid.ts"
+import { type Fees, raised, stopLoss } from "../../../domain/outbox/GasPolicy.ts"
+import { gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 
 export interface LastOffer {
   readonly fees: Fees
