@@ -50,7 +50,6 @@ export const benches: Readonly<Record<string, Entry>> = {
     summary: "30 provers, 27 of them behind NAT on slow lines, share stand-in proofs of 1.3 MB",
     load: () => import("./home.ts")
   },
-  soak: { summary: "three nodes through a virtual day of failing roles, refused requests and reorganisations", load: () => import("./soak.ts") },
   growth: {
     summary: "a node over 1,000 to 100,000 updates: its first reading of L1, a restart, quiet L1 blocks, and providers with limits",
     load: () => import("./growth.ts")
@@ -60,7 +59,6 @@ export const benches: Readonly<Record<string, Entry>> = {
     load: () => import("./requests.ts")
   },
   idle: { summary: "the CPU that a node with default settings takes while there is nothing to do", load: () => import("./idle.ts") },
-  page: { summary: "the CPU that the node's page takes for a frame, with 10,000 proofs and 50 events a second", load: () => import("./page.ts") },
   hints: { summary: "what it costs a node to hear the hints of 10 and 100 provers", load: () => import("./hints.ts") },
   jobs: { summary: "durable jobs on SQLite and Postgres: jobs a second end to end", load: () => import("./jobs.ts") },
   failover: {
