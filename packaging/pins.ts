@@ -8,6 +8,8 @@
  *
  * The pins stand in `optionalDependencies`, so that `dependencies` lists only what the sources import. With
  * `--omit=optional`, npm still installs the pinned version of whatever a required package needs.
+ *
+ * A peer of lignum is never pinned. The user's project chooses its version, and a pin would add a second copy.
  */
 type Versions = Readonly<Record<string, string>>
 
@@ -69,10 +71,10 @@ export interface Pins {
 }
 
 export const pinsOf = (packages: Packages): Pins => {
-  const { dependencies = {}, optionalDependencies } = packages[""]!
+  const { dependencies = {}, optionalDependencies, peerDependencies = {} } = packages[""]!
   const direct = { ...dependencies, ...only(optionalDependencies, (name) => ownOptional.test(name)) }
   const floating = needsBelow(packages, direct)
-    .filter(({ range, version }) => range !== version)
+    .filter(({ name, range, version }) => range !== version && !(name in peerDependencies))
     .toSorted((one, other) => one.version.localeCompare(other.version, "en", { numeric: true }))
   const pinned = { ...Object.fromEntries(floating.map(({ name, version }) => [name, version])), ...direct }
   const sorted = Object.entries(pinned).toSorted(([one], [other]) => one.localeCompare(other, "en"))

@@ -5,6 +5,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Context, Deferred, Effect, Exit, Layer, Metric, Option, Schema, Scope, Stream } from "effect"
 import { NodeUnfit } from "../domain/Condition.ts"
 import type { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { startNode } from "./Node.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
 import type { KeptViews } from "./node/KeptViews.ts"
@@ -72,6 +73,7 @@ const lineTo = (failure: Effect.Effect<never, ProverFailed>, views: KeptViews): 
 }
 
 const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem }: NodeOptions<E>) {
+  yield* warnOfNode
   const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")
   const options = proofSystem && { proofSystem: Layer.succeedContext(yield* Layer.build(proofSystem)) }
   const running = yield* Scope.fork(yield* Effect.scope)

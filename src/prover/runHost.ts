@@ -7,6 +7,7 @@ import { hostname } from "node:os"
 import { resolve } from "node:path"
 import { defaulting } from "../domain/Defaulting.ts"
 import { decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
+import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { joinOperator } from "./cluster/OperatorHost.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
 import { ClusterConfig, HostRole, keyFolders, L1Config, ProvingConfig, readDatabaseUrl } from "./node/NodeConfig.ts"
@@ -37,6 +38,7 @@ export type JoiningHost = typeof JoiningHost.Encoded
  */
 export const runHost = Effect.fn("runHost")(
   function*<E = never>(host: JoiningHost, options: NodeOptions<E> = {}) {
+    yield* warnOfNode
     const given = yield* decodeConfiguration(JoiningHost, "the settings of `runHost`")(host)
     const { failure } = yield* joinOperator({
       ...given,

@@ -3,6 +3,7 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
+import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { readNodeConfig } from "./node/NodeConfig.ts"
 import { startNode } from "./Node.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
@@ -14,6 +15,7 @@ import type { NodeOptions } from "./node/buildNode.ts"
  */
 export const runNode = Effect.fn("runNode")(
   function*<E = never>(path: string, options: NodeOptions<E> = {}) {
+    yield* warnOfNode
     const { failure } = yield* startNode(yield* readNodeConfig(path), options)
     return yield* failure
   },

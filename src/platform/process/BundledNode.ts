@@ -1,30 +1,31 @@
 /**
- * Runs lignum with the Node that npm installed with it, if the machine's own Node is too old. This module must run on
+ * Runs lignum with the Node that npm installed with it, if `NodeChoice.ts` prefers that Node. This module must run on
  * old versions, so it imports no package.
  */
-import { spawn } from "node:child_process"
-import { existsSync, readFileSync } from "node:fs"
+import { spawn, spawnSync } from "node:child_process"
+import { existsSync } from "node:fs"
 import { createRequire } from "node:module"
 import { constants } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 
-/** Whether lignum runs on a version of Node, like `22.19.0`. */
-export const isRecentNode = (version: string): boolean => {
-  const [major, minor] = version.split(".").map(Number) as [number, number]
-  return major > 22 || (major === 22 && minor >= 19)
+export interface BundledNode {
+  readonly path: string
+  /** Undefined if it does not start, as on a machine with another C library. */
+  readonly version: string | undefined
 }
 
-/** The path of the bundled Node. Undefined on a Mac, or if optional packages were omitted. */
-export const findBundledNode = (): string | undefined => {
+/** Undefined on a Mac, or if optional packages were omitted. */
+export const findBundledNode = (): BundledNode | undefined => {
   const name = `node-${process.platform}-${process.arch}`
   const folder = createRequire(import.meta.url).resolve.paths(name)!
     .map((modules) => join(modules, name))
     .find((place) => existsSync(join(place, "package.json")))
   if (folder === undefined) return undefined
-  // It may be another project's package of that name.
-  const { version } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as { readonly version: string }
-  return isRecentNode(version) ? join(folder, "bin", "node") : undefined
+  // It may be another project's package of that name, so its version is not known in advance.
+  const path = join(folder, "bin", "node")
+  const { status, stdout } = spawnSync(path, ["--version"], { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] })
+  return { path, version: status === 0 ? /^v(\d+\.\d+\.\d+)/.exec(stdout)?.[1] : undefined }
 }
 
 /** A terminal sends these to both processes. The commands ignore such a copy: `cli/support/signals.ts`. */
@@ -38,12 +39,12 @@ const endBy = (signal: NodeJS.Signals): void => {
 }
 
 /**
- * Runs a script with another Node and this process's arguments. Passes signals on to it, and ends as it ends.
+ * Runs a script with another Node and this process's arguments and Node flags. Passes signals on to it, and ends as it ends.
  *
  * @param onFailure is called if that Node cannot be started
  */
 export const restartWith = (node: string, script: URL, onFailure: (error: Error) => void): void => {
-  const args = [fileURLToPath(script), ...process.argv.slice(2)]
+  const args = [...process.execArgv, fileURLToPath(script), ...process.argv.slice(2)]
   for (const signal of passedOn) process.on(signal, () => child.kill(signal))
   // The channel carries no messages. It closes when this process is killed.
   const child = spawn(node, args, { stdio: ["inherit", "inherit", "inherit", "ipc"] })

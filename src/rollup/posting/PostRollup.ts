@@ -34,6 +34,7 @@ import { KnownTerms } from "../terms/KnownTerms.ts"
 import { termsReader } from "../terms/TermsFile.ts"
 import { startWatch } from "../watch/Watch.ts"
 import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
+import { warnOfNode } from "../../platform/process/WarnOfNode.ts"
 
 export interface PostOptions extends Pick<DueOptions, "install" | "switchOn"> {
   /** Whether another account pays. A rollup with a source knows that by itself. */
@@ -104,6 +105,7 @@ const postForSequencer = Effect.fnUntraced(function*(rollup: Posted, listen: Add
  * @param path of the configuration that the rollup was deployed with
  */
 export const postRollup = Effect.fn("postRollup")(function*(path: string, listen: Address, options: PostOptions = {}) {
+  yield* warnOfNode
   const data = resolve(options.data ?? dirname(path))
   const deployed = yield* readDeployedRollup(path, data)
   yield* prepareDataFolder(data)

@@ -38,6 +38,7 @@ import { followLag } from "./SourceLag.ts"
 import { Validator, type ValidatorParts } from "./Validator.ts"
 import { guardWitnesses } from "../sources/EvmClient.ts"
 import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
+import { warnOfNode } from "../../platform/process/WarnOfNode.ts"
 
 export interface ValidatorOptions {
   /** The path of the rollup's `join.json`. */
@@ -108,6 +109,7 @@ const openParts = Effect.fnUntraced(function*(options: ValidatorOptions): Starti
 
 /** Runs a validator until the scope closes. Returns its URL. */
 export const startValidator = Effect.fn("startValidator")(function*(options: ValidatorOptions): Starting<string> {
+  yield* warnOfNode
   const parts = yield* openParts(options)
   const { join } = parts
   const speaker = Layer.succeed(CurrentSpeaker, { program: "validator", hasSource: true })

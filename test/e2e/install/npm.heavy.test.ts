@@ -10,7 +10,7 @@ import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { onTestFinished } from "vitest"
 import { l1Account } from "../../../src/devnet/Chain.ts"
-import { isRecentNode } from "../../../src/platform/process/BundledNode.ts"
+import { isRecentNode } from "../../../src/platform/process/NodeChoice.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { expectLockedVersions, expectSettlement, expectSoundReport, libraryPrograms, packClone, shellIn, smallDevnet, versionOf } from "./user.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
@@ -21,7 +21,7 @@ import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 const isLongForm = process.env.LIGNUM_TEST_NODES === "all"
 
 const releases = [
-  { node: "24.21.0", npm: "11.19.1" },
+  { node: "24.24.0", npm: "11.19.1" },
   { node: "22.19.0", npm: "10.9.3" },
   { node: "20.20.2", npm: "10.8.2" }
 ].slice(0, isLongForm ? undefined : 1)

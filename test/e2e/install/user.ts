@@ -89,9 +89,10 @@ export const packClone = async (clone) => {
 /** What `lignum --version` prints for a commit. */
 export const versionOf = (commit) => `lignum v${manifest.version} (commit ${commit.slice(0, 12)})`
 
-/** The packages that a registry's new release may bring: those that cannot be pinned, and all that these need. */
+/** The packages that a registry's new release may bring: peers, those that cannot be pinned, and all that these need. */
 const floatingAmong = (untested) => {
   const names = new Set(pinsOf(lock.packages).unpinned.map((each) => each.slice(0, each.lastIndexOf("@"))))
+  for (const peer of Object.keys(manifest.peerDependencies)) names.add(peer)
   for (const name of names) {
     const needed = untested.filter((each) => each.name === name).flatMap(({ dependencies = {} }) => Object.keys(dependencies))
     for (const each of needed) names.add(each)

@@ -7,12 +7,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
-import { isRecentNode } from "../../../src/platform/process/BundledNode.ts"
 
 const source = JSON.stringify(new URL("../../../src/platform/process/BundledNode.ts", import.meta.url))
 
 /** Starts a parent whose child runs `code`. `ended` waits for both, because they share their output. */
-const restarted = (code, { args = [], node = process.execPath } = {}) => {
+const restarted = (code, { args = [], flags = [], node = process.execPath } = {}) => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-restart-"))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   writeFileSync(join(folder, "child.mjs"), `import { endWithParent } from ${source}\nendWithParent()\n${code}`)
@@ -21,7 +20,7 @@ const restarted = (code, { args = [], node = process.execPath } = {}) => {
     `import { restartWith } from ${source}
 restartWith(${JSON.stringify(node)}, new URL("child.mjs", import.meta.url), ({ code }) => console.log(code))`
   )
-  const parent = spawn(process.execPath, [join(folder, "parent.mjs"), ...args], { stdio: ["pipe", "pipe", "inherit"] })
+  const parent = spawn(process.execPath, [...flags, join(folder, "parent.mjs"), ...args], { stdio: ["pipe", "pipe", "inherit"] })
   let output = ""
   parent.stdout.on("data", (chunk) => output += chunk)
   const ended = once(parent, "close").then(([code, signal]) => ({ code, signal, output }))
@@ -31,9 +30,9 @@ restartWith(${JSON.stringify(node)}, new URL("child.mjs", import.meta.url), ({ c
 const waiting = `setTimeout(() => console.log("left alone"), 60_000); console.log("ready")`
 
 describe("a restart with another Node", () => {
-  it("is needed below 22.19", () => {
-    const versions = ["18.20.0", "20.20.2", "22.18.0", "22.19.0", "24.0.0"]
-    assert.deepStrictEqual(versions.filter(isRecentNode), ["22.19.0", "24.0.0"])
+  it("passes on Node's own flags", async () => {
+    const { ended } = restarted("console.log(typeof gc)", { flags: ["--expose-gc"] })
+    assert.strictEqual((await ended).output, "function\n")
   })
 
   it("passes on arguments, input and the exit code", async () => {
