@@ -106,6 +106,6 @@ export const nextTurn = Effect.fnUntraced(function*(
   const soon = (yield* Clock.currentTimeMillis) + 2 * slot
   const mayEnd = Option.exists(latest.endsAt, (endsAt) => !fillsSlots || 1_000 * Number(endsAt) <= soon)
   if (!mayEnd) return latest
-  const pending = yield* turnAt("pending")
+  const pending = yield* Effect.orElseSucceed(turnAt("pending"), () => latest)
   return pending.inFallback === latest.inFallback && pending.index === latest.index ? latest : pending
 })

@@ -13,6 +13,7 @@
  *   a provider whose logs the contracts' state refutes.
  * - `Pool.ts` asks one provider after the other, and gives a transaction to all. `Survey.ts` finds those that lag.
  * - `Upstream.ts` is one provider. `Health.ts` keeps its faults by method, and `Pacer.ts` its limit per second.
+ *   `PendingTag.ts` asks about the latest block if it refuses the pending one.
  * - `Replies.ts`, `ErrorWords.ts` and `EmptyAnswers.ts` tell L1's answers from the provider's failures.
  *
  * Example: a node with the providers A and B asks for its nonce. A refuses with HTTP status 429, so the pacer repeats

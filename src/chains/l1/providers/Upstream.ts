@@ -8,6 +8,7 @@ import { EmptyAnswers } from "./EmptyAnswers.ts"
 import { Health } from "./Health.ts"
 import { isTooSoon } from "./ErrorWords.ts"
 import { Pacer } from "./Pacer.ts"
+import { withPendingFallback } from "./PendingTag.ts"
 import type { Provider, RpcRequest } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
 import {
@@ -138,7 +139,9 @@ export class Upstream {
   }
 
   /** Makes a request at the provider's pace, and leaves the provider's health as it is. */
-  readonly send = (request: RpcRequest): Effect.Effect<Reply> => {
+  readonly send = withPendingFallback((request) => this.#sendOnce(request))
+
+  #sendOnce(request: RpcRequest): Effect.Effect<Reply> {
     const { timeout = usualTimeout, callTimeout = timeout } = this.#expected
     const executes = request.method === "eth_call" || request.method === "eth_estimateGas"
     const attempt = Effect.suspend(() => this.#provider.request(request)).pipe(

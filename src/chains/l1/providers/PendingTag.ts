@@ -1,0 +1,53 @@
+/**
+ * Asks a provider about the `latest` block if it does not serve the `pending` one.
+ *
+ * The pending block is only a hint (`../PendingBlock.ts`). Erigon refuses calls in it, and most other clients silently
+ * use the latest block. Refusals have no common words, so a fact decides: the same request succeeds at `latest`.
+ * A revert is L1's answer, so it is never replaced.
+ */
+import { Effect } from "effect"
+import { uptime } from "../../../platform/time/Uptime.ts"
+import { Health } from "./Health.ts"
+import type { RpcRequest } from "./Provider.ts"
+import { failure, isEmpty, paramsOf, readsState, type Reply } from "./Replies.ts"
+
+type Send = (request: RpcRequest) => Effect.Effect<Reply>
+
+/** A refusal that takes longer, in milliseconds, holds up the caller like a timeout. */
+const slowAfter = 4_000
+
+const atLatest = (request: RpcRequest): RpcRequest => ({
+  method: request.method,
+  params: paramsOf(request).map((each) => each === "pending" ? "latest" : each)
+})
+
+const isUseful = (reply: Reply): boolean => reply._tag !== "Failure" && !isEmpty(reply)
+
+/** Wraps the requests to one provider. */
+export const withPendingFallback = (send: Send): Send => {
+  /** The methods that the provider refuses at `pending`. They go straight to `latest` during a back-off. */
+  const refusals = new Health()
+
+  const sendPending = Effect.fnUntraced(function*(request: RpcRequest): Effect.fn.Return<Reply> {
+    const { method } = request
+    const began = yield* uptime
+    if (refusals.backsOff(method, began)) return yield* send(atLatest(request))
+    let pending = yield* send(request)
+    if (!isUseful(pending)) {
+      const waited = (yield* uptime) - began
+      const latest = yield* send(atLatest(request))
+      if (!isUseful(latest)) return latest
+      // The latest nonce could make a sender replace a waiting transaction, so a passing fault must not decide.
+      if (method === "eth_getTransactionCount") pending = yield* send(request)
+      if (!isUseful(pending)) {
+        const note = { now: yield* uptime, waited: waited > slowAfter ? waited : 0 }
+        refusals.fail(method, failure("it does not serve the pending block"), note)
+        return latest
+      }
+    }
+    refusals.succeed(method)
+    return pending
+  })
+
+  return (request) => readsState(request) && paramsOf(request).includes("pending") ? sendPending(request) : send(request)
+}

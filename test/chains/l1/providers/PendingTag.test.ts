@@ -1,0 +1,70 @@
+import { assert, it } from "@effect/vitest"
+import { Effect, Fiber, Option } from "effect"
+import { TestClock } from "effect/testing"
+import { nextTurn } from "../../../../src/chains/l1/PendingBlock.ts"
+import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
+import { Upstream } from "../../../../src/chains/l1/providers/Upstream.ts"
+
+const word = `0x${"1".repeat(64)}`
+const results = { eth_call: word, eth_estimateGas: "0x5208", eth_getTransactionCount: "0x7" }
+const error = (reason, code, more = {}) => Effect.fail(new ProviderError({ reason, code, ...more }))
+const erigon = error("pending state is not supported", -32_000)
+const revert = error("execution reverted", 3, { data: "0x12345678" })
+
+/** Returns a function that asks about the pending block, and the tags that the provider has seen. */
+const providerWith = (pending, latest?) => {
+  const tags = []
+  const request = ({ method, params: [, tag] }) => {
+    tags.push(tag)
+    return tag === "pending" ? pending(tags.length) : latest ?? Effect.succeed(results[method])
+  }
+  const upstream = new Upstream({ name: "a", request }, "a", { chainId: 1 })
+  return { tags, ask: (method) => upstream.send({ method, params: [{ to: "0x01" }, "pending"] }) }
+}
+
+const refusals = {
+  "Erigon's error": erigon,
+  "other words": error("Invalid params", -32_602),
+  "an HTTP status": error("HTTP status 400", undefined, { status: 400 }),
+  "null": Effect.succeed(null),
+  "0x": Effect.succeed("0x"),
+  "silence": Effect.never
+}
+
+for (const [name, refusal] of Object.entries(refusals)) {
+  it.effect(`the latest block answers if a provider refuses the pending one with ${name}`, () =>
+    Effect.gen(function*() {
+      for (const [method, value] of Object.entries(results)) {
+        const asked = yield* Effect.forkChild(providerWith(() => refusal).ask(method))
+        yield* TestClock.adjust("20 seconds")
+        assert.deepStrictEqual(yield* Fiber.join(asked), { _tag: "Result", value })
+      }
+    }))
+}
+
+it.effect("the fallback hides no revert, in either block", () =>
+  Effect.gen(function*() {
+    for (const { ask } of [providerWith(() => revert), providerWith(() => erigon, revert)]) {
+      assert.strictEqual((yield* ask("eth_estimateGas")).error.data, "0x12345678")
+    }
+  }))
+
+it.effect("a provider that refuses the pending block is asked about it ever less often", () =>
+  Effect.gen(function*() {
+    const { ask, tags } = providerWith(() => erigon)
+    for (let slot = 0; slot < 100; slot++) yield* Effect.andThen(ask("eth_call"), TestClock.adjust("12 seconds"))
+    assert.closeTo(tags.filter((tag) => tag === "pending").length, 10, 4)
+  }))
+
+it.effect("one failure does not hide a waiting transaction", () =>
+  Effect.gen(function*() {
+    const { ask } = providerWith((count) => count === 1 ? error("internal error", -32_603) : Effect.succeed("0x8"))
+    assert.strictEqual((yield* ask("eth_getTransactionCount")).value, "0x8")
+  }))
+
+it.effect("the latest block tells the turn if the pending one does not", () =>
+  Effect.gen(function*() {
+    const latest = { inFallback: true, index: 3, endsAt: Option.some(0n) }
+    const turnAt = (block) => block === "latest" ? Effect.succeed(latest) : Effect.fail("unavailable")
+    assert.strictEqual(yield* nextTurn(turnAt, true), latest)
+  }))
