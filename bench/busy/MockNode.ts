@@ -48,6 +48,11 @@ const witnessOf = (bytes: number): object => {
   }
 }
 
+/** A hash ends with its block's height, so the node needs no index. */
+const hashAt = (height: number): string => `0x${digits(`block ${height}`, 56)}${(height >>> 0).toString(16).padStart(8, "0")}`
+
+const heightOf = (hashOrNumber: string): number => Number.parseInt(hashOrNumber.slice(2).slice(-8), 16)
+
 export const rawBlockAt = (height: number): string => `0x${digits(toHex(height), 4_000)}`
 
 const answerOf = (result: unknown): Buffer => Buffer.from(JSON.stringify({ jsonrpc: "2.0", id: 1, result }))
@@ -92,18 +97,18 @@ export class MockNode {
     this.requests++
     await sleep(trips * roundTrip)
     if (method === "debug_executionWitness") {
-      const other = this.otherWitnesses.get(Number(which))
+      const other = this.otherWitnesses.get(heightOf(which))
       return other === undefined ? response.end(this.witness) : pipeline(other(), response)
     }
-    if (method === "debug_getRawBlock") return response.end(answerOf(rawBlockAt(Number(which))))
+    if (method === "debug_getRawBlock") return response.end(answerOf(rawBlockAt(heightOf(which))))
     if (method !== "eth_getBlockByNumber") {
       return response.end(JSON.stringify({ error: { message: "method not found" } }))
     }
     const height = which.startsWith("0x") ? Number(which) : this.final
     return response.end(answerOf({
       number: toHex(height),
-      hash: `0x${digits(`block ${height}`)}`,
-      parentHash: `0x${digits(`block ${height - 1}`)}`,
+      hash: hashAt(height),
+      parentHash: hashAt(height - 1),
       stateRoot: `0x${digits(`state ${height}`)}`,
       gasUsed: toHex(gas),
       timestamp: toHex(Math.floor((this.#start + height * period) / 1_000))

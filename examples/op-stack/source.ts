@@ -6,7 +6,9 @@ import { Effect, Layer, Schema, Scope, Stream } from "effect"
 import { writeFile } from "node:fs/promises"
 import { dirname } from "node:path"
 import { createInterface } from "node:readline"
+import type { Hex } from "viem"
 import { layerKeptHttp } from "../../src/chains/ledger/RemoteLedger.ts"
+import type { WitnessedBlock } from "../../src/rollup/sources/ExecutionWitness.ts"
 import { sampleTracers } from "../../src/rollup/sources/TracerSamples.ts"
 import { Bytes } from "./encoding.ts"
 import { L1 } from "./l1.ts"
@@ -15,14 +17,31 @@ import { OpChain, Pruned } from "./opChain.ts"
 import { countingIn, type CountUsage } from "./usage.ts"
 import { Witnesses } from "./witness.ts"
 
+/** The hash that the validator has checked. Earlier versions state none for a witness. */
+const Stated = Schema.optionalKey(Schema.String)
+
 const Request = Schema.fromJsonString(Schema.Union([
   Schema.Struct({ request: Schema.Literal("final") }),
   Schema.Struct({ request: Schema.Literal("block"), height: Schema.Int }),
-  Schema.Struct({ request: Schema.Literal("usage"), height: Schema.Int, counters: Schema.Array(Schema.String) }),
+  Schema.Struct({ request: Schema.Literal("usage"), height: Schema.Int, hash: Stated, counters: Schema.Array(Schema.String) }),
   Schema.Struct({ request: Schema.Literal("tracers"), counters: Schema.Array(Schema.String) }),
-  Schema.Struct({ request: Schema.Literal("witness"), from: Schema.Int, to: Schema.Int, output: Schema.String }),
+  Schema.Struct({ request: Schema.Literal("witness"), from: Schema.Int, to: Schema.Int, hash: Stated, output: Schema.String }),
   Schema.Struct({ request: Schema.Literal("part"), hash: Bytes })
 ]))
+
+type Executed = WitnessedBlock & { readonly gasUsed: string }
+
+/** Fails unless the blocks lead to the hash, because a stale backend may answer with a replaced block. */
+const blocksUpTo = async (chain: OpChain, from: number, to: number, hash?: string): Promise<ReadonlyArray<Executed>> => {
+  const newestFirst: Array<Executed> = []
+  for (let height = to; height >= from; height--) {
+    const block = await chain.executed(height)
+    const due = newestFirst.at(-1)?.parentHash ?? hash ?? block.hash
+    if (block.hash !== due) throw new Error(`the execution node has another block ${height} than ${due}`)
+    newestFirst.push({ height, hash: block.hash as Hex, parentHash: block.parentHash as Hex, gasUsed: block.gasUsed })
+  }
+  return newestFirst.toReversed()
+}
 
 const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf: CountUsage, line: string): Promise<Schema.JsonObject> => {
   const asked = Schema.decodeSync(Request)(line)
@@ -35,14 +54,17 @@ const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf:
     }
     case "block":
       return chain.block(asked.height)
-    case "usage":
-      return { usage: await usageOf({ ...asked, ...await chain.executed(asked.height) }) }
+    case "usage": {
+      const [block] = await blocksUpTo(chain, asked.height, asked.height, asked.hash)
+      return { usage: await usageOf({ ...block!, counters: asked.counters }) }
+    }
     case "tracers":
       return runReader(sampleTracers(execution, asked.counters))
     case "witness": {
       if (witnesses === undefined) return { file: false }
       const { inbox } = await chain.block(asked.to)
-      await writeFile(asked.output, Stream.toAsyncIterable(witnesses.of(asked.from, asked.to, inbox, dirname(asked.output))))
+      const batch = await blocksUpTo(chain, asked.from, asked.to, asked.hash)
+      await writeFile(asked.output, Stream.toAsyncIterable(witnesses.of(batch, inbox, dirname(asked.output))))
       return { file: true }
     }
     case "part":

@@ -2,15 +2,17 @@
  * Collects the input of SP1's program `op-evm` from the execution node and L1. The program trusts none of it.
  */
 import { Effect, Option, Schema, Stream } from "effect"
-import { fromRlp, type Hex, size, slice, toHex, toRlp } from "viem"
+import { fromRlp, type Hex, size, slice, toRlp } from "viem"
 import { ExternalSort } from "../../src/platform/files/ExternalSort.ts"
 import { ScratchFile } from "../../src/platform/files/ScratchFile.ts"
+import { askRawBlock } from "../../src/rollup/sources/ByHash.ts"
 import { evmPart } from "../../src/rollup/sources/EvmParts.ts"
-import { askWitness, type WitnessPiece } from "../../src/rollup/sources/ExecutionWitness.ts"
+import { askWitness, type WitnessedBlock, type WitnessPiece } from "../../src/rollup/sources/ExecutionWitness.ts"
 import type { Call } from "../../src/rollup/sources/JsonRpc.ts"
+import type { BlockId } from "../../src/rollup/sources/Source.ts"
 import { Bytes, encodeHeader, frames, frameStart, JsonHeader } from "./encoding.ts"
 import type { L1 } from "./l1.ts"
-import { runReader, withPromises } from "./nodes.ts"
+import { runReader } from "./nodes.ts"
 
 const decodePart = Schema.decodeUnknownSync(Schema.Union([Bytes, JsonHeader]))
 
@@ -27,6 +29,8 @@ const distinct = <E>(sorted: Stream.Stream<ReadonlyArray<string>, E>): Stream.St
   })
 
 const attempt = <A>(read: () => Promise<A>): Effect.Effect<A, Error> => Effect.tryPromise({ try: read, catch: (error) => error as Error })
+
+const parentOf = ({ height, parentHash }: WitnessedBlock): BlockId => ({ height: height - 1, hash: parentHash })
 
 const depositType = "0x7e"
 
@@ -51,19 +55,19 @@ export class Witnesses {
    *
    * @param folder for temporary files, because the witness may be too large for the memory
    */
-  of(from: number, to: number, inbox: string, folder: string): Stream.Stream<Buffer, Error> {
+  of(batch: ReadonlyArray<WitnessedBlock>, inbox: string, folder: string): Stream.Stream<Buffer, Error> {
     return Stream.unwrap(Effect.gen({ self: this }, function*() {
-      const parent = yield* attempt(() => this.#block(from - 1))
+      const parent = yield* attempt(() => this.#block(parentOf(batch[0]!)))
       const blocks = yield* ScratchFile.in(folder)
       const parts = yield* ExternalSort.in(folder)
       let { origin } = parent
-      for (let height = from; height <= to; height++) {
-        const block = yield* attempt(() => this.#block(height))
+      for (const id of batch) {
+        const block = yield* attempt(() => this.#block(id))
         const signed = block.transactions.filter((transaction) => !transaction.startsWith(depositType))
         const ofL1 = block.origin === origin ? [] : yield* attempt(() => this.#l1.block(block.origin))
         origin = block.origin
         yield* blocks.append(frames([[signed, ofL1]]))
-        yield* this.#readParts(height, parts, folder)
+        yield* this.#readParts(id, parts, folder)
       }
       const parentOrigin = yield* attempt(() => this.#l1.header(parent.origin))
       const toInbox = yield* attempt(() => this.#l1.headersAfter(origin, inbox))
@@ -76,9 +80,9 @@ export class Witnesses {
   }
 
   /** The bytes of L1's header and receipts that the program hashes for a block. */
-  async l1BytesOf(height: number): Promise<number> {
-    const { origin } = await this.#block(height)
-    if (height > 1 && (await this.#block(height - 1)).origin === origin) return 0
+  async l1BytesOf(id: WitnessedBlock): Promise<number> {
+    const { origin } = await this.#block(id)
+    if (id.height > 1 && (await this.#block(parentOf(id))).origin === origin) return 0
     return (await this.#l1.block(origin)).reduce((sum, part) => sum + size(part), 0)
   }
 
@@ -87,17 +91,17 @@ export class Witnesses {
     return Option.getOrNull(await runReader(evmPart(this.#execution, hash)))
   }
 
-  #readParts(height: number, parts: ExternalSort, folder: string): Effect.Effect<void, Error> {
-    const pieces = Stream.unwrap(askWitness(this.#execution, height, { folder }))
+  #readParts(id: WitnessedBlock, parts: ExternalSort, folder: string): Effect.Effect<void, Error> {
+    const pieces = Stream.unwrap(askWitness(this.#execution, id, { folder }))
     return Stream.runForEach(pieces, (piece) => Effect.flatMap(attempt(async () => partsOf(piece)), (found) => parts.add(found)))
   }
 
-  async #block(height: number): Promise<Block> {
-    const raw = await withPromises(this.#execution)(Bytes, "debug_getRawBlock", toHex(height))
+  async #block(id: BlockId): Promise<Block> {
+    const raw = Schema.decodeUnknownSync(Bytes)(await runReader(askRawBlock(this.#execution, id)))
     const [header, listed] = fromRlp(raw) as [Array<Hex>, Array<Hex | Array<Hex>>]
     // A block's RLP has a legacy transaction as a list, and any other as bytes.
     const transactions = listed.map((transaction) => typeof transaction === "string" ? transaction : toRlp(transaction))
-    if (transactions[0] === undefined) throw new Error(`block ${height} is the genesis, and op-evm must start after that`)
+    if (transactions[0] === undefined) throw new Error(`block ${id.height} is the genesis, and op-evm must start after that`)
     const l1Info = fromRlp(slice(transactions[0], 1)).at(-1) as Hex
     return { header: toRlp(header), transactions, origin: slice(l1Info, 100, 132) }
   }

@@ -2,8 +2,8 @@
  * Checks a ledger's HTTP server for its implementer, in the order of `docs/rollup/ledger.md`. Most questions go through the client that nodes use,
  * so the answers are judged as nodes judge them.
  */
-import { Duration, Effect, Fiber, Option, Result, Schema, type Scope, Stream, SubscriptionRef } from "effect"
-import type { HttpClient } from "effect/http"
+import { ByteSize, Duration, Effect, Fiber, Option, Result, Schema, type Scope, Stream, SubscriptionRef } from "effect"
+import { type HttpClient, HttpIncomingMessage } from "effect/http"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { hashingChange, type Header } from "../../domain/Block.ts"
 import { addBlocks, type CertifiedCheckpoint, genesisCheckpoint, nextCheckpoint, noTotals } from "../../domain/Checkpoint.ts"
@@ -200,7 +200,7 @@ export const ledgerChecks = Effect.fnUntraced(function*(
     const response = yield* client.get(`witness?block=${farAway}`)
     if (![400, 404, 503].includes(response.status))
       return yield* finding("error", `the status for the witness of a block that does not exist is ${response.status}`)
-    yield* Effect.flatMap(response.json, decodeRefusal)
+    yield* Effect.flatMap(Effect.provideService(response.json, HttpIncomingMessage.MaxBodySize, ByteSize.mebibytes(1)), decodeRefusal)
   }).pipe(
     Effect.timeout(lineWithin),
     Effect.catchTag(

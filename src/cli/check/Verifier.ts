@@ -64,7 +64,7 @@ export const verifierOnAnvil = Effect.fnUntraced(function*(
 
 /** For a verifier that calls another contract, such as a zkVM's own. It exists only within each `eth_call`, so nothing is sent or paid. */
 export const verifierOnL1 = Effect.fnUntraced(function*(l1: string, code: HexBytes): Effect.fn.Return<DeployedVerifier, Finding> {
-  const client = createPublicClient({ transport: fallback(urlsOf(l1).map((url) => http(url, { timeout: 60_000 }))) })
+  const client = createPublicClient({ ccipRead: false, transport: fallback(urlsOf(l1).map((url) => http(url, { timeout: 60_000 }))) })
   yield* Effect.tryPromise({
     try: () => client.getChainId(),
     catch: (error) => new Finding({ problem: `${firstHost(l1)} does not answer: ${reasonOf(error)}`, advice: { cure: "Correct --l1." } })

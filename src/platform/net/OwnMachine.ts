@@ -9,6 +9,7 @@ import { once } from "node:events"
 import { Agent, type AgentOptions, globalAgent, type IncomingMessage, request } from "node:http"
 import { networkInterfaces } from "node:os"
 import { Readable } from "node:stream"
+import { limitBody } from "./AnswerLimit.ts"
 
 const usesProxy = (): boolean => (globalAgent as { readonly options?: AgentOptions }).options?.proxyEnv !== undefined
 
@@ -32,6 +33,16 @@ const fetchDirectly = async (url: URL, init: RequestInit = {}): Promise<Response
   return new Response(null, head)
 }
 
-/** Like `fetch`, but a request over plain HTTP to this machine never goes to a proxy. */
-export const fetchNearby = (url: URL, init?: RequestInit): Promise<Response> =>
-  usesProxy() && url.protocol === "http:" && isOwn(url.hostname) ? fetchDirectly(url, init) : fetch(url, init)
+/** The longest real answers are a job's input and a proof file. */
+const answerLimit = 2 ** 27
+
+/** A caller that asks for server-sent events holds only one at a time, and its parser limits that. */
+const isEventStream = (init: RequestInit | undefined, { status }: Response): boolean =>
+  status === 200 && new Headers(init?.headers).get("accept") === "text/event-stream"
+
+/** Like `fetch`, but the answer's size is limited, and a request over plain HTTP to this machine never goes to a proxy. */
+export const fetchNearby = async (url: URL, init?: RequestInit): Promise<Response> => {
+  const isDirect = usesProxy() && url.protocol === "http:" && isOwn(url.hostname)
+  const response = await (isDirect ? fetchDirectly(url, init) : fetch(url, init))
+  return isEventStream(init, response) ? response : limitBody(response, answerLimit)
+}

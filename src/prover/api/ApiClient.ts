@@ -1,7 +1,7 @@
 /**
  * Asks a running node through its HTTP API.
  */
-import { Effect, Option, type Redacted, Runtime, Schema, Stream } from "effect"
+import { Effect, flow, Option, type Redacted, Runtime, Schema, Stream } from "effect"
 import { HttpClient, HttpClientRequest, HttpClientResponse } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
 import type { BlockNumber } from "../../domain/Amount.ts"
@@ -59,13 +59,17 @@ export class TokenRefused extends Schema.TaggedError<TokenRefused>()("TokenRefus
 const withToken = (token: Redacted.Redacted<string> | undefined) => (client: HttpClient.HttpClient) =>
   token === undefined ? client : HttpClient.mapRequest(client, HttpClientRequest.bearerToken(token))
 
+/** The stream of events has no end, so it must not count against the limit on an answer's size. */
+const markEvents = (request: HttpClientRequest.HttpClientRequest): HttpClientRequest.HttpClientRequest =>
+  request.url.endsWith("/events") ? HttpClientRequest.accept(request, "text/event-stream") : request
+
 /**
  * Makes a client of the node at an address.
  *
  * @param token for actions and for the inputs of jobs
  */
 export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
-  Effect.map(HttpApiClient.make(Api, { baseUrl: url, transformClient: withToken(token) }), (api) => {
+  Effect.map(HttpApiClient.make(Api, { baseUrl: url, transformClient: flow(withToken(token), HttpClient.mapRequest(markEvents)) }), (api) => {
     const { origin } = new URL(url)
     const unanswered = (error: unknown) =>
       error instanceof NotReady ? new NodeStarting({ url: origin, alarms: [] }) : new NodeSilent({ url: origin, reason: innermostReason(error) })

@@ -10,6 +10,7 @@
  */
 import { Record } from "effect"
 import { toHex } from "viem/utils"
+import type { Bytes32 } from "../../domain/Hash.ts"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 
 /** By their names in EIP-7910. Each counts the gas that its calls have used, also those that fail or are reverted. */
@@ -60,8 +61,10 @@ export const nameByAddress: Readonly<Record<string, string>> = Record.mapEntries
  * A precompile calls nothing, so its `exit` is the next event after its `enter`.
  *
  * An error in `enter` ends geth's trace. Other clients go on, so the result says it too.
+ *
+ * @param check statements that run before the result
  */
-export const callCounter = `{
+const counterWith = (check: string): string => `{
   names: ${JSON.stringify(nameByAddress)},
   counts: {},
   input: 0,
@@ -76,7 +79,14 @@ export const callCounter = `{
     this.callee = undefined
   },
   fault: function () {},
-  result: function () {
+  result: function (ctx) {
+    ${check}
     return this.input > ${mostCallInput} ? { "${bulkMark}": 1 } : this.counts
   }
 }`
+
+export const callCounter: string = counterWith("")
+
+/** A request for one transaction's trace names no block, and a stale backend may have run it in a replaced one. */
+export const callCounterIn = (block: Bytes32): string =>
+  counterWith(`if (ctx.blockHash && toHex(ctx.blockHash) !== "${block}") throw "the transaction is in another block"`)

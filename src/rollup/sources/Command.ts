@@ -149,7 +149,7 @@ export const commandSource = Effect.fnUntraced(function*(
       Stream.unwrap(Effect.gen(function*() {
         yield* removeLeftovers
         const output = join(yield* Effect.mapError(scratchFolder(temporaryDisk()), unreadable), "witness")
-        const range = { from: blocks[0]!.height, to: blocks.at(-1)!.height }
+        const range = { from: blocks[0]!.height, to: blocks.at(-1)!.height, hash: blocks.at(-1)!.hash }
         const { file } = yield* askForWitness(Written, { request: "witness", ...range, output })
         return file ? Stream.mapError(fs.stream(output), unreadable) : Stream.empty
       }))

@@ -9,7 +9,7 @@ import { Duration, Effect, Record, Schema } from "effect"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { Usage } from "../../domain/source/Surcharge.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
-import { addressOf, bulkMark, callCounter, callGas, nameByAddress, precompiles } from "./CallCounter.ts"
+import { addressOf, bulkMark, callCounter, callCounterIn, callGas, nameByAddress, precompiles } from "./CallCounter.ts"
 import type { Call } from "./JsonRpc.ts"
 import { down, type SourceFault } from "./Source.ts"
 
@@ -57,8 +57,14 @@ const orBulk = (trace: Effect.Effect<Count, SourceFault>): Effect.Effect<Count, 
 }
 
 /** The node executes the transactions before each one again. */
-const countEach = (call: Call, transactions: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Count>, SourceFault> =>
-  Effect.forEach(transactions, (hash) => orBulk(call(Counts, "debug_traceTransaction", [hash, counting], tracing)))
+const countEach = (
+  call: Call,
+  block: Bytes32,
+  transactions: ReadonlyArray<string>
+): Effect.Effect<ReadonlyArray<Count>, SourceFault> => {
+  const inBlock = { ...counting, tracer: callCounterIn(block) }
+  return Effect.forEach(transactions, (hash) => orBulk(call(Counts, "debug_traceTransaction", [hash, inBlock], tracing)))
+}
 
 const countAll = Effect.fnUntraced(function*(
   call: Call,
@@ -77,7 +83,7 @@ const countAll = Effect.fnUntraced(function*(
 /** The counts of transactions that may call a precompile. Both ways give the same. */
 const countCalls = (call: Call, { gas, hash }: Counted, hashes: ReadonlyArray<string>, all: number): Effect.Effect<ReadonlyArray<Count>, SourceFault> => {
   // One way may run out of time, and the other needs the node's index of transactions.
-  const each = (by: Call) => countEach(by, hashes)
+  const each = (by: Call) => countEach(by, hash, hashes)
   const whole = (by: Call) => countAll(by, hash, hashes)
   const isEachCheaper = hashes.length * (Number(gas) / 2 + scriptGas) < 2 * Number(gas) + all * scriptGas
   const [first, second] = isEachCheaper ? [each, whole] : [whole, each]

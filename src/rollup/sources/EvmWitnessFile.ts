@@ -4,10 +4,10 @@
  * geth lists a witness's parts in another order each time. Sorted, they are the same bytes at every validator. So these
  * bytes must never change, or validators of different versions would serve different files.
  */
-import { Effect, Option, Schema, type Scope, Stream } from "effect"
-import { toHex } from "viem/utils"
+import { Effect, Option, type Schema, type Scope, Stream } from "effect"
 import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 import { ExternalSort } from "../../platform/files/ExternalSort.ts"
+import { askRawBlock } from "./ByHash.ts"
 import { askWitness, partLists, type WitnessPieces, wrongWitness } from "./ExecutionWitness.ts"
 import type { Call } from "./JsonRpc.ts"
 import { Overlap } from "./Overlap.ts"
@@ -52,9 +52,9 @@ const inChunks = (text: Text): Stream.Stream<Uint8Array, SourceFault> =>
 export const evmWitnessFiles = (call: Call, folder: string): NonNullable<Source["witness"]> => {
   const overlap = new Overlap({ most: 8, bytes: 32e6 })
 
-  const ask = Effect.fnUntraced(function*({ height }: SourceBlock, among: number): Reading<Answers> {
-    const witness = yield* askWitness(call, height, { folder, among })
-    return { witness, block: yield* call(Schema.String, "debug_getRawBlock", [toHex(height)]) }
+  const ask = Effect.fnUntraced(function*(block: SourceBlock, among: number): Reading<Answers> {
+    const witness = yield* askWitness(call, block, { folder, among })
+    return { witness, block: yield* askRawBlock(call, block) }
   })
 
   /** The load may have been the cause of a failure, so each block that has failed is asked for again alone. */

@@ -6,10 +6,12 @@
  */
 import { JSONParser } from "@streamparser/json"
 import { Duration, Effect, Schema, type Scope, Stream } from "effect"
-import { toHex } from "viem/utils"
+import { isHex, keccak256, toHex } from "viem/utils"
+import type { SourceBlock } from "../../domain/source/SourceChain.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { WriteFailed } from "../../platform/files/HashedFile.ts"
 import { ScratchFile } from "../../platform/files/ScratchFile.ts"
+import { firstUnderstood, otherBlock } from "./ByHash.ts"
 import type { Call } from "./JsonRpc.ts"
 import { down, type SourceFault, unstorable } from "./Source.ts"
 
@@ -81,16 +83,38 @@ const parsePieces = (chunks: Stream.Stream<Uint8Array, WriteFailed>): WitnessPie
     )
   })
 
-/** Succeeds once the whole answer has come. */
+export type WitnessedBlock = Pick<SourceBlock, "hash" | "height" | "parentHash">
+
+/** They take a hash: in geth from 1.17.2 on, in reth, and in geth before 1.17.2. */
+const methodsByHash = ["debug_executionWitness", "debug_executionWitnessByBlockHash", "debug_executionWitnessByHash"]
+
+const isNamedHeader = Schema.is(Schema.Struct({ hash: Schema.String }))
+
+const hashOfHeader = (header: Schema.Json): string | undefined =>
+  isHex(header) ? keccak256(header) : isNamedHeader(header) ? header.hash.toLowerCase() : undefined
+
+/** A witness names only the ancestors of its block. So this cannot tell two children of one parent apart. */
+const expectParent = (block: WitnessedBlock, pieces: WitnessPieces): WitnessPieces =>
+  Stream.tap(pieces, ({ headers }) => {
+    const hashes = (headers ?? []).map(hashOfHeader).filter((hash) => hash !== undefined)
+    const isOther = hashes.length > 0 && !hashes.includes(block.parentHash)
+    return isOther ? Effect.fail(otherBlock("debug_executionWitness", block)) : Effect.void
+  })
+
+/** Asks by the block's hash, unless the client takes none. Succeeds once the whole answer has come. */
 export const askWitness = Effect.fnUntraced(function*(
   call: Call,
-  height: number,
+  block: WitnessedBlock,
   { among = 1, folder }: WitnessOptions
 ): Effect.fn.Return<WitnessPieces, SourceFault, Scope.Scope> {
   const file = yield* ScratchFile.in(folder)
   const options = { within, once: among > 1, overflow: { file, above: inMemory / among } }
-  const whole = yield* call(Schema.UndefinedOr(WitnessPiece), "debug_executionWitness", [toHex(height)], options).pipe(
-    Effect.onError(() => file.clear)
-  )
-  return whole === undefined ? Stream.ensuring(parsePieces(file.chunks), file.clear) : Stream.succeed(whole)
+  const piecesOf = (whole: WitnessPiece | undefined): WitnessPieces =>
+    whole === undefined ? Stream.ensuring(parsePieces(file.chunks), file.clear) : Stream.succeed(whole)
+  const ask = (method: string, which: string): Effect.Effect<WitnessPieces, SourceFault> =>
+    Effect.map(call(Schema.UndefinedOr(WitnessPiece), method, [which], options), piecesOf)
+  return yield* firstUnderstood([
+    ...methodsByHash.map((method) => () => ask(method, block.hash)),
+    () => Effect.map(ask("debug_executionWitness", toHex(block.height)), (pieces) => expectParent(block, pieces))
+  ]).pipe(Effect.onError(() => file.clear))
 })

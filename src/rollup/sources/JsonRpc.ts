@@ -7,6 +7,7 @@ import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { withoutKeysOf } from "../../platform/errors/MaskedUrl.ts"
 import type { ScratchFile } from "../../platform/files/ScratchFile.ts"
+import { tooLarge } from "../../platform/net/AnswerLimit.ts"
 import { parseLargeJson } from "./LargeJson.ts"
 import { Repeats } from "./Repeats.ts"
 import { faultOfNode, type SourceFault, unstorable } from "./Source.ts"
@@ -35,6 +36,16 @@ const decodeAnswer = Schema.decodeUnknownEffect(Schema.Union([
 
 const writtenAtOnce = 2 ** 20
 
+/**
+ * The most bytes of an answer in memory. The chain's users decide the size of a block's body, traces and results, so
+ * those limits are high enough that no block can stop a validator.
+ */
+const answerLimitOf = (method: string): number => {
+  if (method === "block_results") return 2 ** 31
+  if (/^debug_trace|Receipts$/.test(method)) return 2 ** 29
+  return method === "debug_getRawBlock" ? 2 ** 28 : 2 ** 26
+}
+
 type Failure = { readonly reason: string }
 
 const resultOf = Effect.fnUntraced(function*(status: number, bytes: Buffer): Effect.fn.Return<unknown, Failure> {
@@ -55,12 +66,21 @@ const expectEnd = Effect.fnUntraced(function*(file: ScratchFile): Effect.fn.Retu
   return yield* Effect.fail({ reason: `a wrong answer: the JSON has no end after ${file.size} bytes` })
 })
 
-/** Undefined if the bytes are in the file of `overflow`. */
+const upTo = (limit: number, body: Stream.Stream<Uint8Array, Failure>): Stream.Stream<Uint8Array, Failure> => {
+  let received = 0
+  return Stream.tap(body, ({ length }) => {
+    received += length
+    return received > limit ? Effect.fail({ reason: tooLarge(limit) }) : Effect.void
+  })
+}
+
+/** Undefined if the bytes are in the file of `overflow`, which only the disk's free space limits. */
 const collect = Effect.fnUntraced(function*(
   body: Stream.Stream<Uint8Array, Failure>,
+  limit: number,
   overflow: CallOptions["overflow"]
 ): Effect.fn.Return<Buffer | undefined, Failure> {
-  if (overflow === undefined) return Buffer.concat(yield* Stream.runCollect(body))
+  if (overflow === undefined) return Buffer.concat(yield* Stream.runCollect(upTo(limit, body)))
   const { above, file } = overflow
   const chunks: Array<Uint8Array> = []
   let held = 0
@@ -85,17 +105,18 @@ export const jsonRpc = Effect.fnUntraced(function*(url: string): Effect.fn.Retur
   const broken = (error: unknown): Failure => ({ reason: innermostReason(error) })
   const post = Effect.fnUntraced(function*(
     request: string,
+    limit: number,
     overflow: CallOptions["overflow"],
     progress: () => void
   ): Effect.fn.Return<unknown, Failure> {
     const { status, stream } = yield* Effect.mapError(client.post(url, { body: HttpBody.text(request, "application/json") }), broken)
-    const bytes = yield* collect(Stream.tap(Stream.mapError(stream, broken), () => Effect.sync(progress)), overflow)
+    const bytes = yield* collect(Stream.tap(Stream.mapError(stream, broken), () => Effect.sync(progress)), limit, overflow)
     return bytes && (yield* resultOf(status, bytes))
   })
   return (result, method, params, { once = false, overflow, within = Duration.seconds(15) } = {}) => {
     const request = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })
     const faultOf = (text: string): SourceFault => faultOfNode(`${method} failed: ${excerpt(withoutKeysOf(url, text))}`)
-    const attempt = limits.within(request, within, (progress) => post(request, overflow, progress)).pipe(
+    const attempt = limits.within(request, within, (progress) => post(request, answerLimitOf(method), overflow, progress)).pipe(
       Effect.mapError(({ reason }) => faultOf(reason))
     )
     return (once ? attempt : repeats.of(attempt, within)).pipe(

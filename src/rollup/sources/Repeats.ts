@@ -19,6 +19,7 @@ const refusals = [
   /method|not supported|invalid (argument|param)|must be|status 40[0-7]|execution reverted/i,
   /(dbGet|getRawHeader|safeHeadAtL1Block) failed: .*not found/i,
   /getBlockByNumber failed: .*(block not found|unknown block)/i,
+  /the answer exceeds the limit/,
   new RegExp(bulkMark)
 ]
 

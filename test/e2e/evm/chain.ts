@@ -32,12 +32,13 @@ export const mint = Effect.fnUntraced(function*({ client }) {
 })
 
 /** Serves geth's answers, with each witness changed in place by `change`. Returns its URL. */
-export const changingWitnesses = Effect.fnUntraced(function*({ url }, change) {
+export const changingWitnesses = Effect.fnUntraced(function*({ client, url }, change) {
+  const heightOf = async (blockHash) => Number((await client.getBlock({ blockHash })).number)
   const relay = async (request) => {
     const body = Buffer.concat(await request.toArray())
     const answer = await (await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body })).json()
     const { method, params } = JSON.parse(body)
-    if (method === "debug_executionWitness") await change(answer.result, Number(params[0]))
+    if (method === "debug_executionWitness") await change(answer.result, await heightOf(params[0]))
     return JSON.stringify(answer)
   }
   const server = createServer((request, response) => relay(request).then((text) => response.end(text), () => response.destroy()))

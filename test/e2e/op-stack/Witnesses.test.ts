@@ -13,6 +13,7 @@ const [code, node] = ["0x6001", "0xc180"]
 const codeKey = concat(["0x63", keccak256(code)])
 const deposit = concat(["0x7e", toRlp([pad("0x", { size: 132 })])])
 const signed = "0x02c0"
+const batch = [2, 3].map((height) => ({ height, hash: pad(`0x0${height}`), parentHash: pad(`0x0${height - 1}`) }))
 const refuse = (reason) => Effect.fail(down(reason))
 
 const clients = {
@@ -37,7 +38,7 @@ it.each(Object.keys(clients))("reads witnesses and missing parts in the formats 
     return Effect.isEffect(result) ? result : Schema.decodeUnknownEffect(schema)(result)
   }
   const witnesses = new Witnesses(call, { header: async () => ({ rlp: header }), headersAfter: async () => [] })
-  const chunks = await Effect.runPromise(Stream.runCollect(witnesses.of(2, 3, pad("0x"), tmpdir())))
+  const chunks = await Effect.runPromise(Stream.runCollect(witnesses.of(batch, pad("0x"), tmpdir())))
   const block = [[signed], []]
   expect(Buffer.concat(chunks)).toEqual(frames(["0xc0", [deposit, signed], header, [block, block], [], code, node, header]))
   expect(await Promise.all([code, header, "0x01"].map((part) => witnesses.part(keccak256(part))))).toEqual([code, header, null])

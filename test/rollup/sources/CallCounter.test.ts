@@ -2,7 +2,7 @@
 import { runInNewContext } from "node:vm"
 import { bytesToHex, hexToBytes } from "viem"
 import { expect, it } from "vitest"
-import { addressOf, bulkMark, callCounter, mostCallInput, precompiles } from "../../../src/rollup/sources/CallCounter.ts"
+import { addressOf, bulkMark, callCounter, callCounterIn, mostCallInput, precompiles } from "../../../src/rollup/sources/CallCounter.ts"
 
 const { KZG_POINT_EVALUATION: kzg, SHA256: sha256 } = precompiles
 const contract = 0xc0ffee
@@ -25,6 +25,12 @@ it.each([
   const tracer = newTracer()
   for (const call of calls) play(tracer, call)
   expect(tracer.result()).toEqual(counts)
+})
+
+it("refuses to count a transaction that a stale backend has run in another block", () => {
+  const tracer = runInNewContext(`(${callCounterIn("0xaa")})`, { toHex: bytesToHex })
+  expect(tracer.result({ blockHash: hexToBytes("0xaa") })).toEqual({})
+  expect(() => tracer.result({ blockHash: hexToBytes("0xbb") })).toThrow("another block")
 })
 
 it("gives up one byte beyond the limit of input, also in a client that goes on", () => {

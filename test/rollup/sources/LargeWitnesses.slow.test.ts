@@ -54,7 +54,7 @@ const alwaysOnDisk = (call) => (result, method, params, options) => {
   return call(result, method, params, options?.overflow ? { ...options, overflow: { ...options.overflow, above: 0 } } : options)
 }
 
-const blocksAt = (heights) => heights.map((height) => ({ height }))
+const blocksAt = (heights) => heights.map((height) => ({ height, hash: `0x${height.toString(16)}` }))
 const digest = (chunks) => chunks.reduce((hash, chunk) => hash.update(chunk), createHash("sha256")).digest("hex")
 const fileOf = (call, folder, heights) => Stream.runCollect(evmSource(call, {}, folder).witness(blocksAt(heights)))
 

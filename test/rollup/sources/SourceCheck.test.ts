@@ -26,7 +26,7 @@ const nodeWith = (changes) => {
     web3_clientVersion: () => "Geth/v1.17.2-stable",
     eth_getBlockByNumber: blocksWith({}),
     debug_executionWitness: () => witness,
-    debug_getRawBlock: (number) => number.length > 18 ? down("invalid argument 0") : "0x01",
+    debug_getRawBlock: () => "0x01",
     debug_dbGet: (key) => key === keccak256(root) ? root : down("pebble: not found"),
     debug_getRawHeader: () => down("header not found"),
     ...changes

@@ -135,7 +135,7 @@ for (const [name, capacity, millis] of [["eight at once", Infinity, 400], ["a no
       return Effect.ensuring(Effect.delay(Effect.succeed(answer), 50 - height), Effect.sync(() => busy--))
     }
     const source = yield* open(evmSource, { debug_executionWitness: execute, debug_getRawBlock: () => "0x01" })
-    const blocks = Array.from({ length: 24 }, (_, height) => ({ height }))
+    const blocks = Array.from({ length: 24 }, (_, height) => ({ height, hash: toHex(height) }))
     const wanted = blocks.map(({ height }) => ({ block: "0x01", witness: { headers: [{ height }], codes: [], state: stateAt(height), keys: [] } }))
     assert.strictEqual(Buffer.concat(yield* Stream.runCollect(source.witness(blocks))).toString(), JSON.stringify(wanted))
     assert.isBelow(yield* Clock.currentTimeMillis, millis)
