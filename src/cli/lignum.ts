@@ -218,13 +218,19 @@ const warningOfVariables = (command: Subcommand, verb: string | undefined): Subc
 /** Shell completion and the wizard offer the flags of all commands. */
 const needsAllNouns = (word: string): boolean => /^--(completions|wizard)\b/.test(word)
 
+/** The words from the command's noun on. Global flags may stand before it. */
+export const fromNoun = (words: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const position = words.findIndex((word) => Object.hasOwn(nouns, word))
+  return position < 0 ? [] : words.slice(position)
+}
+
 /** Builds the tree for a command line. The nouns that the line does not name have only their descriptions. */
 export const lignum = async (words: ReadonlyArray<string>): Promise<Subcommand> => {
-  const position = words.findIndex((word) => Object.hasOwn(nouns, word))
+  const [named, verb] = fromNoun(words)
   const commandOf = async (name: string, noun: Noun): Promise<Subcommand> => {
     if (words.some(needsAllNouns)) return loadNoun(name, noun)
-    if (name !== words[position]) return Command.make(name)
-    return warningOfVariables(await loadNoun(name, noun, words[position + 1]), words[position + 1])
+    if (name !== named) return Command.make(name)
+    return warningOfVariables(await loadNoun(name, noun, verb), verb)
   }
   const described = async ([name, noun]: readonly [string, Noun]): Promise<Subcommand> => {
     return Command.withDescription(await commandOf(name, noun), noun.description)

@@ -24,6 +24,7 @@ import type { DevnetFlags } from "../devnet.ts"
 import { printReport, requireOutcome } from "./devnetReport.ts"
 import { type LogLine, plainLine, toStderr, withLog } from "./log.ts"
 import { printLines } from "./output.ts"
+import { reachGoal } from "./stopping.ts"
 import { endAtSecondSignal, exitIfStopped, stoppable } from "./signals.ts"
 import type { Operator } from "../../devnet/Operator.ts"
 import { mineEvery, mineWhenIdle } from "../../devnet/Chain.ts"
@@ -131,6 +132,7 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
   if (given.tour && !given.json) yield* printLines(prefaceLines)
   yield* endAtSecondSignal(130, () => (live ? logUpdate.persist : toStderr)("stopping: press Ctrl-C again to end at once, without a report"))
 
+  let lacksUpdates = Option.isSome(given.untilUpdates)
   const run = Effect.fnUntraced(function*(signalled: Effect.Effect<void>) {
     const running = yield* Effect.raceFirst(startDevnet(config), Effect.as(signalled, undefined))
     if (running === undefined) {
@@ -155,6 +157,7 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
         running.run,
         Effect.as(stopped, unfinished(scenario))
       ])
+    if (played?.missing === null && !lacksUpdates) yield* reachGoal
     // The tour has no report for people.
     if (played !== undefined && given.tour && !given.json) yield* requireOutcome(played)
     // After a failed scenario the devnet stops at once. After a complete one it goes on only if `--until-updates` asks for more.
@@ -163,7 +166,8 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
         onNone: () => (played === undefined ? Effect.never : Effect.void),
         onSome: (count) => untilUpdates(count)(running)
       })
-      yield* Effect.raceAllFirst([until, running.run, stopped])
+      const reached = Effect.andThen(Effect.sync(() => lacksUpdates = false), reachGoal)
+      yield* Effect.raceAllFirst([Effect.andThen(until, reached), running.run, stopped])
     }
     // A stopped prover cannot answer for the report.
     const operators = yield* Effect.filter(running.operators, isRunning)
@@ -178,4 +182,6 @@ export const runDevnet = Effect.fn(function*(given: DevnetFlags) {
       Effect.tapErrorTag(["ScenarioFailed", "InvariantBroken", "ReportLate"], (failure) => exitIfStopped(stopped, failure))
     )
   )
+  // A key in the live view stops the devnet without a signal.
+  if (lacksUpdates) return yield* Effect.interrupt
 })
