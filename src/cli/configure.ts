@@ -15,8 +15,6 @@ import { usualReserveDays } from "../domain/fees/CostRise.ts"
 import { AmountWithUnit, exactAmount, exactEther } from "../domain/Ether.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { decodeConfiguration, documentOf } from "../platform/config/ConfigurationFile.ts"
-import { readCommandManifest } from "../proofs/command/CommandManifest.ts"
-import { readScheduleFile } from "../proofs/command/ScheduleFile.ts"
 import { readKeyFolder } from "../proofs/KeyFolder.ts"
 import { answerWithin } from "../prover/checks/Check.ts"
 import { likelyMistakes } from "../rollup/config/Mistakes.ts"
@@ -24,9 +22,8 @@ import { decodeDraft, readValidatorFile } from "../rollup/config/readRollupFile.
 import type { RollupFile } from "../rollup/config/RollupFile.ts"
 import { readSpeed } from "../rollup/config/Workload.ts"
 import { reviewSource, sourceWarnings } from "../rollup/deploy/SourceReview.ts"
-import { faultOfEvmSchedule } from "../rollup/sources/CallCounter.ts"
+import { riseFields } from "../rollup/forecast/Reserve.ts"
 import { openSource } from "../rollup/sources/openSource.ts"
-import { cappedRates } from "../rollup/sources/RateCap.ts"
 import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
 import { reportSource } from "./check/source.ts"
@@ -34,7 +31,7 @@ import { keyWarnings } from "./configure/keyWarnings.ts"
 import { previewDraft, withWorkerPrice } from "./configure/preview.ts"
 import { type Answers, askTeam, isYes, type Probes, questionFlags } from "./configure/questions.ts"
 import { decideFork } from "./configure/recommended.ts"
-import { decideSchedule } from "./configure/schedule.ts"
+import { decideSchedule, sourceOfKeys } from "./configure/schedule.ts"
 import { confirm } from "./support/goOn.ts"
 import { type PreparedKey, prepareKey } from "./init/accountKey.ts"
 import { consentToKeys, developmentKeysFlag, isNewMock, provideMock } from "./init/keyConsent.ts"
@@ -118,15 +115,6 @@ const expectKeys = Effect.fnUntraced(function*(folder: string): Step<void> {
   const reason = `there is no folder ${folder}. Name your proof system's key folder, or "mock" to practise`
   if (!existsSync(folder)) return yield* new InitStopped({ reason })
   yield* Effect.mapError(readKeyFolder(folder), ({ message }) => new InitStopped({ reason: message.replace(/\.$/, "") }))
-})
-
-/** The fields of `source` that follow from the key folder. */
-const sourceOfKeys = Effect.fnUntraced(function*(folder: string, { kind }: { readonly kind?: string }): Step<Pick<SourceSection, "schedule" | "witnesses">> {
-  const readsNone = yield* Effect.match(readCommandManifest(folder), { onSuccess: ({ witnesses }) => witnesses === false, onFailure: () => false })
-  const schedule = (yield* readScheduleFile(folder))?.surcharges
-  const fault = kind === "evm" && schedule !== undefined ? faultOfEvmSchedule(schedule) : undefined
-  if (fault !== undefined) return yield* new InitStopped({ reason: `correct ${folder}/schedule.json, because ${fault}` })
-  return { ...readsNone && { witnesses: false }, ...schedule && { schedule: cappedRates(schedule) } }
 })
 
 const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, chainId: number): Step<{ market: object; source: object }> {
@@ -213,18 +201,13 @@ export const configure = Command.make(
     }
 
     const key = yield* prepareKey(given, isDevelopmentChain(chainId))
-    const { bonusCap, bonusRamp, ceiling, reserve, signalStep } = preview.rise
+    const rise = riseFields(preview.rise)
     const { signalIdle } = preview
     const derived = {
       market: { ...json.market, ...signalIdle && { signalIdle: `${Duration.toMinutes(signalIdle)} minutes` } },
-      price: { floor: answers.price || exactAmount(draft.price.floor), ceiling: exactAmount(ceiling) },
-      reserve: exactAmount(reserve),
-      parameters: {
-        bond: exactAmount(preview.bond),
-        bonusCap: exactAmount(bonusCap),
-        bonusRamp: `${bonusRamp / 3_600} hours`,
-        signalStep: signalStep / 1e6
-      }
+      price: { floor: answers.price || exactAmount(draft.price.floor), ...rise.price },
+      reserve: rise.reserve,
+      parameters: { bond: exactAmount(preview.bond), ...rise.parameters }
     }
     yield* writeFiles(config, "rollup", { ...json, ...derived }, key)
     yield* printLines(nextSteps(config, key, preview.firstDay?.rollup))

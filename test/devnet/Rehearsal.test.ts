@@ -13,8 +13,10 @@ import { waitOf, waitText } from "../../src/devnet/rehearsal/Waiting.ts"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import { draftOf } from "../../src/laboratory/market/Draft.ts"
 import { documentOf } from "../../src/platform/config/ConfigurationFile.ts"
+import { draftWarnings } from "../../src/rollup/config/Incentives.ts"
 import { withMarketRules } from "../../src/rollup/config/MarketTerms.ts"
 import { sharingWarnings } from "../../src/rollup/deploy/MarketSummary.ts"
+import { idleWarnings } from "../../src/rollup/forecast/VoteTime.ts"
 import { temporaryFolder } from "../e2e/examples/guideShell.ts"
 import { until } from "../support/until.ts"
 
@@ -75,8 +77,17 @@ it.live("a new folder has the recommended configuration, with one governor for a
     const governor = privateKeyToAddress(readFileSync(`${folder}/governor.key`, "utf8").trim())
     for (const json of [first, second]) expect(json).toMatchObject({ governor, market: { fork: "Amsterdam", ledRuns: true } })
     const { terms } = yield* draftOf(documentOf("rollup.json", first), 2)
+    const { blockGas, parameters, price } = withMarketRules(terms, builtInSystems.ultrahonk)
     expect(sharingWarnings(withMarketRules(terms, builtInSystems.ultrahonk))).toEqual([])
+    expect([...draftWarnings(parameters, { ...price, blockGas, schedule: {} }), ...idleWarnings(parameters)]).toEqual([])
   }))
+
+it.live("a new folder's batches keep the cap of an EVM chain, also with mock proofs", () =>
+  Effect.gen(function*() {
+    const { url: source } = yield* Anvil.start({ port: 0, chainId: 8_453 })
+    const { rollup } = yield* readChoices({ folder: yield* temporaryFolder, source })
+    expect(rollup).toMatchObject({ blockGas: 95_000_000, price: { ceiling: "0.004 gwei" } })
+  }).pipe(Effect.provide(NodeServices.layer)))
 
 it.live("a new folder's batches keep the cap of the team's key folder", () =>
   Effect.gen(function*() {

@@ -2,11 +2,26 @@
  * Decides whether `lignum configure` writes the key folder's gas schedule. Validators must agree on every count, so it
  * does only if the team's node counts as geth does.
  */
-import { Struct } from "effect"
+import { Effect, Struct } from "effect"
+import { readCommandManifest } from "../../proofs/command/CommandManifest.ts"
+import { readScheduleFile } from "../../proofs/command/ScheduleFile.ts"
 import type { Fact } from "../../rollup/config/Fact.ts"
-import { rateCap } from "../../rollup/sources/RateCap.ts"
+import { faultOfEvmSchedule } from "../../rollup/sources/CallCounter.ts"
+import { cappedRates, rateCap } from "../../rollup/sources/RateCap.ts"
 import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
 import type { SourceSection } from "../../rollup/sources/SourceSection.ts"
+import { InitStopped, type Step } from "../init/questions.ts"
+
+/** The fields of `source` that follow from the key folder. */
+export const sourceOfKeys = Effect.fnUntraced(
+  function*(folder: string, { kind }: { readonly kind?: string }): Step<Pick<SourceSection, "schedule" | "witnesses">> {
+    const readsNone = yield* Effect.match(readCommandManifest(folder), { onSuccess: ({ witnesses }) => witnesses === false, onFailure: () => false })
+    const schedule = (yield* readScheduleFile(folder))?.surcharges
+    const fault = kind === "evm" && schedule !== undefined ? faultOfEvmSchedule(schedule) : undefined
+    if (fault !== undefined) return yield* new InitStopped({ reason: `correct ${folder}/schedule.json, because ${fault}` })
+    return { ...readsNone && { witnesses: false }, ...schedule && { schedule: cappedRates(schedule) } }
+  }
+)
 
 interface ScheduleDecision {
   /** The section `source` of the file. */

@@ -2,6 +2,7 @@
  * `lignum devnet --source URL`: checks a team's chain, settles it on a local L1, and tells what happens.
  */
 import { Console, Effect, Option, Schema, Stream } from "effect"
+import { existsSync } from "node:fs"
 import { join } from "node:path"
 import { rulesForRun } from "../../devnet/rehearsal/ChainRules.ts"
 import { governorKey, readChoices, type RehearsalConfig, urlOf } from "../../devnet/rehearsal/Files.ts"
@@ -14,13 +15,14 @@ import type { DeployedSource, SourceRules } from "../../domain/source/SourceChai
 import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 import { concernsProofs, reviewSource } from "../../rollup/deploy/SourceReview.ts"
 import { openSource } from "../../rollup/sources/openSource.ts"
-import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
 import { SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { type Status, statusJson, type Summary } from "../../rollup/watch/Status.ts"
 import { reportSource } from "../check/source.ts"
+import { decideSchedule, sourceOfKeys } from "../configure/schedule.ts"
 import { toStderr, withSentences } from "./log.ts"
 import { table } from "./output.ts"
 import { endAtSecondSignal, stoppable } from "./signals.ts"
+import { reachGoal } from "./stopping.ts"
 import { countOf } from "../../domain/CountText.ts"
 
 export interface RehearsalFlags extends RehearsalConfig {
@@ -108,20 +110,18 @@ const makeWaitLog = Effect.fnUntraced(function*(node: string, rules: DeployedSou
   })
 })
 
-/** Stand-in proofs need none of this, so the rehearsal goes on. */
-const needsOfRealProofs = (findings: ReadonlyArray<SourceFinding>): string => {
-  const lacks = findings.flatMap((finding) => "cure" in finding ? [finding.subject] : [])
-  const needs = "real proofs would need Ethereum's rules, and witnesses from the node's `debug` API. Mock proofs need neither."
-  return lacks.length === 0
-    ? `${needs} \`lignum check source\` says whether your node has both`
-    : `${needs} These checks fail for your node: ${lacks.join(", ")}. \`lignum check source\` says how to set a node up`
-}
+/** Mock proofs need no witness, so the rehearsal goes on. */
+const aboutRealProofs = "mock proofs work with this node. `lignum check source` says what real proofs would need of it"
 
 const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
   yield* Effect.logInfo("checking the chain")
+  const file = join(given.folder, "rollup.json")
   const choices = yield* readChoices(given)
-  const decode = decodeConfiguration(Schema.Struct({ source: SourceSection }), join(given.folder, "rollup.json"))
-  const { source: stated } = yield* decode({ source: choices.rollup["source"] })
+  const chosen = choices.rollup["source"] as Partial<SourceSection>
+  // As in `configure`, a new file gets the key folder's gas schedule if the node can count by it.
+  const ofKeys = given.keys === undefined || existsSync(file) ? undefined : yield* sourceOfKeys(given.keys, chosen)
+  const wanted = ofKeys === undefined ? chosen : { ...chosen, ...ofKeys }
+  const { source: stated } = yield* decodeConfiguration(Schema.Struct({ source: SourceSection }), file)({ source: wanted })
   const rules = yield* rulesForRun(given, stated)
   const all = yield* reviewSource({ source: { ...stated, ...rules, witnesses: true } }, given.source, { isNew: true })
   const readsWitnesses = rules.witnesses ?? stated.witnesses ?? true
@@ -129,8 +129,10 @@ const begin = Effect.fnUntraced(function*(given: RehearsalFlags) {
   if (findings.some(({ result, subject }) => result === "fault" && vital.includes(subject))) {
     yield* reportSource(findings, given.json)
   }
-  if (!readsWitnesses && all.some(concernsProofs)) yield* Effect.logInfo(needsOfRealProofs(all.filter(concernsProofs)))
-  return yield* startRehearsal(given, choices, rules)
+  if (given.keys === undefined && all.some(concernsProofs)) yield* Effect.logInfo(aboutRealProofs)
+  const { source, warnings } = ofKeys === undefined ? { source: chosen, warnings: [] } : decideSchedule(wanted, all)
+  for (const warning of warnings) yield* Effect.logWarning(warning)
+  return yield* startRehearsal(given, { ...choices, rollup: { ...choices.rollup, source } }, rules)
 })
 
 const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.Effect<void>) {
@@ -143,7 +145,10 @@ const run = Effect.fnUntraced(function*(given: RehearsalFlags, stopped: Effect.E
   // Only `watch` counts the updates, so a script would wait for ever without it.
   const needed = untilUpdates === Infinity ? undefined : rehearsal.watch.name
   yield* Effect.raceAllFirst([
-    Effect.repeat(Effect.delay(Effect.tap(look, logWait), "1 second"), { until: (status) => updatesIn(status) >= untilUpdates }),
+    Effect.delay(Effect.tap(look, logWait), "1 second").pipe(
+      Effect.repeat({ until: (status) => updatesIn(status) >= untilUpdates }),
+      Effect.andThen(reachGoal)
+    ),
     Stream.runForEach(rehearsal.ends, (ended) => {
       return ended.error === undefined && ended.program !== needed ? Effect.logWarning(ended.message) : ended
     }),

@@ -12,7 +12,6 @@ import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
 import { readAccountKey } from "../../chains/l1/account/AccountKey.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import { provePossession } from "../../domain/QuorumCertificate.ts"
-import { assumedSpeed, type ProofSpeed } from "../../domain/source/Sizing.ts"
 import type { SourceRules } from "../../domain/source/SourceChain.ts"
 import { complete, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, readDocument, writeJson } from "../../platform/config/ConfigurationFile.ts"
@@ -22,7 +21,6 @@ import { type Fault, isObject, rewriteJson } from "../../platform/config/TypedJs
 import { freePorts } from "../../platform/net/FreePorts.ts"
 import { NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { RollupFile } from "../../rollup/config/RollupFile.ts"
-import { readSpeed } from "../../rollup/config/Workload.ts"
 import { recogniseSource } from "../../rollup/sources/recogniseSource.ts"
 import { provideValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
 import { l1Account, operatorAccount } from "../Chain.ts"
@@ -30,6 +28,7 @@ import { l1ChainId } from "../DevnetConfig.ts"
 import { gossipAddress } from "../Joining.ts"
 import { writeMockKeys } from "../MockKeys.ts"
 import { operatorName } from "../Operator.ts"
+import { quickRollup } from "./QuickRollup.ts"
 
 type Json = Readonly<Record<string, unknown>>
 type WithFiles<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem>
@@ -53,19 +52,6 @@ export interface Choices {
   readonly rollup: Json
   readonly prover: Json
 }
-
-/**
- * The recommended configuration, with the shortest runs that can be led. Each batch is a full run, so that even a
- * single transaction settles within three minutes.
- */
-const quickRollup = ({ maxBlockGas }: ProofSpeed): Json => ({
-  market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ledRuns: true, fork: "Amsterdam" },
-  price: { floor: "0.001 gwei" },
-  blockGas: maxBlockGas,
-  blockTime: "2 minutes",
-  checkpointInterval: 1,
-  settling: { blocksPerUpdate: 1, maxBlocks: 16 }
-})
 
 /** Small updates do not pay for the tip that anvil suggests, so a node would wait for cheaper gas. */
 const quickProver: Json = { settling: { profitableOnly: false } }
@@ -111,8 +97,8 @@ export const readChoices = Effect.fnUntraced(function*({ folder, keys, source }:
   if (existsSync(folder) && !statSync(folder).isDirectory()) {
     return yield* new ConfigurationUnusable({ path: folder, reason: "it is a file: name a folder with --data" })
   }
-  const speed = { ...assumedSpeed, ...keys === undefined ? {} : yield* readSpeed(keys) }
-  const rollup = (yield* readEdited(join(folder, "rollup.json"), RollupFile, ignored.rollup)) ?? quickRollup(speed)
+  const edited = yield* readEdited(join(folder, "rollup.json"), RollupFile, ignored.rollup)
+  const rollup = edited ?? (yield* quickRollup(yield* recogniseSource(source), keys))
   return {
     rollup: { source: rollup["source"] ?? (yield* recogniseSource(source)), ...rollup },
     prover: (yield* readEdited(join(folder, "prover.json"), NodeConfig, ignored.prover)) ?? quickProver

@@ -3,7 +3,7 @@
  */
 import { ProverPrice, Wei } from "../../domain/Amount.ts"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { ether, shortAmount } from "../../domain/Ether.ts"
+import { ether, exactAmount, shortAmount } from "../../domain/Ether.ts"
 import { type RiseTerms, riseTerms } from "../../domain/fees/CostRise.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
@@ -28,6 +28,19 @@ export const withRise = <Terms extends RollupTerms>(terms: Terms, { bonusCap, ce
   price: { ...terms.price, ceiling: ProverPrice.make(ceiling) },
   reserve: Wei.make(reserve),
   parameters: new ProtocolParameters({ ...terms.parameters, ...rest, bonusCap: Wei.make(bonusCap) })
+})
+
+interface RiseFields {
+  readonly price: { readonly ceiling: string }
+  readonly reserve: string
+  readonly parameters: { readonly bonusCap: string; readonly bonusRamp: string; readonly signalStep: number }
+}
+
+/** As `rollup.json` states them. */
+export const riseFields = ({ bonusCap, bonusRamp, ceiling, reserve, signalStep }: RiseTerms): RiseFields => ({
+  price: { ceiling: exactAmount(ceiling) },
+  reserve: exactAmount(reserve),
+  parameters: { bonusCap: exactAmount(bonusCap), bonusRamp: `${bonusRamp / 3_600} hours`, signalStep: signalStep / 1e6 }
 })
 
 export const reserveFact = (terms: RollupTerms): Fact => {
