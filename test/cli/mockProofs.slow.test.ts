@@ -96,16 +96,23 @@ it.live("a mock deploys on Sepolia only with consent, and its warning outlasts a
     await ok(["decide", "approval.json", "--config", "rollup.json"])
     expect(read("join.json")).toMatchObject({ proving: { keys: ["keys-2"] }, developmentKeys: false })
     await expectWarnings("keys-2", "after.json")
+    // Real keys need no consent, although the file still tells of the mock.
+    const real = await run(`init --join join.json --l1 ${url} --keys keys-2 --config real.json`)
+    expect(real).toMatchObject(ending(0, "has not checked the rollup's contracts"))
+    expect(real.text).not.toContain("will not start")
   }))
 
 it.live("a mock on Hoodi needs consent even if its manifest denies it", () =>
-  onChain(hoodi.id, async ({ configure, deploy }) => {
+  onChain(hoodi.id, async ({ configure, deploy, url }) => {
     await configure()
     edit("mock/manifest.json", { developmentOnly: false })
     expect(await deploy()).toMatchObject(ending(2, "they are a mock"))
     edit("rollup.json", { developmentKeys: true, l1: { ...read("rollup.json").l1, confirmations: 1 } })
     expect(await deploy()).toMatchObject({ code: 0 })
     expect(read("join.json").mockProofs).toBe(true)
+    const init = `init --join join.json --l1 ${url} --keys mock`
+    expect(await run(init)).toMatchObject(ending(0, "they are a mock"))
+    expect((await run(`${init} --config accepts.json --development-keys`)).text).not.toContain("will not start")
   }))
 
 it.live.each([mainnet, optimismSepolia])("$name refuses a mock in spite of consent", ({ id }) =>

@@ -51,6 +51,8 @@ const Result = Schema.Struct({
   result: Schema.Literals(["ok", "missing", "unchecked"]),
   /** What is missing, why it was not checked, or a remark. */
   reason: Schema.optionalKey(Schema.String),
+  /** The question that a skipped check leaves open, if that deserves a warning. */
+  unverified: Schema.optionalKey(Schema.String),
   ...Advice.fields
 })
 export type Result = typeof Result.Type
@@ -76,11 +78,13 @@ export class ChecksFailed extends Schema.TaggedError<ChecksFailed>()("ChecksFail
 
 const marks = { ok: "✓", missing: "✗", unchecked: "–" }
 
-const isWarning = ({ result, severity }: Result): boolean => result === "ok" && severity === "warning"
+const notChecked = "not checked, because "
+
+const isWarning = ({ result, severity }: Result): boolean => result !== "missing" && severity === "warning"
 
 const linesOf = (found: Result): ReadonlyArray<string> => {
   const { cure, reason, result, rule, subject } = found
-  const why = reason === undefined ? "" : `: ${result === "unchecked" ? "not checked, because " : ""}${reason}`
+  const why = reason === undefined ? "" : `: ${result === "unchecked" && cure === undefined ? notChecked : ""}${reason}`
   const advice = rule === undefined ? cure : `“${rule}”`
   const mark = isWarning(found) ? "▲" : marks[result]
   return [`${mark} ${subject}${why}`, ...advice === undefined ? [] : [`    ${advice}`]]
@@ -90,14 +94,16 @@ const linesOf = (found: Result): ReadonlyArray<string> => {
 const verdictOf = (results: ReadonlyArray<Result>): string => {
   const all = (kind: Result["result"]): ReadonlyArray<Result> => results.filter(({ result }) => result === kind)
   const [missing, ok, unchecked] = [all("missing"), all("ok"), all("unchecked")]
-  const warnings = ok.filter(isWarning)
+  const warnings = results.filter(isWarning)
+  const open = results.flatMap(({ unverified }) => unverified ?? [])
   const subjects = (some: ReadonlyArray<Result>): string => some.map(({ subject }) => subject).join("; ")
   return [
     missing.length > 0
       ? `✗ ${missing.length} of ${results.length} checks failed: ${subjects(missing)}.`
       : `${warnings.length > 0 ? "▲" : "✓"} ${ok.length} of ${results.length} checks passed.`,
     ...unchecked.length === 0 ? [] : [`${unchecked.length} could not be made.`],
-    ...warnings.length === 0 ? [] : [`WARNING about ${subjects(warnings)}.`]
+    ...warnings.length === 0 ? [] : [`WARNING about ${subjects(warnings)}.`],
+    ...open.length === 0 ? [] : [`It remains unverified ${open.join("; ")}.`]
   ].join(" ")
 }
 
@@ -112,6 +118,13 @@ const passing = (subject: string, remark: string | undefined, caution: Caution |
   return { subject, result: "ok", reason, severity: "warning", cure: caution.cure }
 }
 
+const skipped = (subject: string, { caution, reason, unverified }: Unchecked): Result => ({
+  subject,
+  result: "unchecked",
+  ...caution === undefined ? { reason } : { reason: `${caution.problem}; ${notChecked}${reason}`, cure: caution.cure },
+  ...unverified !== undefined && { unverified, severity: "warning" }
+})
+
 const examine = <R>(
   { caution = Effect.undefined, look, needs, remark = Effect.undefined, subject }: Check<R>,
   passed: ReadonlySet<string>
@@ -123,14 +136,14 @@ const examine = <R>(
       onFailure: (error) =>
         error._tag === "Finding"
           ? { subject, result: "missing", reason: error.problem, ...error.advice }
-          : { subject, result: "unchecked", reason: error.reason }
+          : skipped(subject, error)
     })
 
 /** Makes the checks one after the other, and returns their results. */
 export const examineAll = Effect.fnUntraced(function*<R>(checks: ReadonlyArray<Check<R>>) {
   const results: Array<Result> = []
   for (const check of checks) {
-    const passed = results.filter(({ result, severity }) => result === "ok" || severity === "warning")
+    const passed = results.filter(({ result, severity }) => result === "ok" || (result === "missing" && severity === "warning"))
     const examining = examine(check, new Set(passed.map(({ subject }) => subject)))
     const announcing = yield* Effect.forkChild(announceSlow(check.subject))
     results.push(yield* Effect.ensuring(examining, Fiber.interrupt(announcing)))

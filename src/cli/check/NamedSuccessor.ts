@@ -19,5 +19,6 @@ export const timelockChecks = (client: PublicClient, deployment: Deployment): Ef
     const warning = explainNaming({ named: next.contract, dueAt: Number(next.dueAt), delay, now: Number(timestamp) })
     return [{ ...timelock, look: Effect.void, caution: Effect.succeed(warning) }]
   }).pipe(Effect.orElseSucceed(() => {
-    return [{ ...timelock, look: new Unchecked({ reason: "L1 did not tell whether a successor is named" }) }]
+    const unverified = "whether an upgrade is pending"
+    return [{ ...timelock, look: new Unchecked({ reason: "L1 did not tell whether a successor is named", unverified }) }]
   }))

@@ -4,6 +4,7 @@
 import { Effect } from "effect"
 import { deploymentRules } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import type { Address } from "../../domain/Hash.ts"
+import type { Caution } from "../../prover/checks/Check.ts"
 import { type Doubt, doubtsOf } from "../../rollup/trust/Doubts.ts"
 import { type LineageOptions, readLineage } from "../../rollup/trust/Lineage.ts"
 import { type Check, Finding, Unchecked } from "./Findings.ts"
@@ -11,24 +12,33 @@ import { type Check, Finding, Unchecked } from "./Findings.ts"
 const cure = "Audit that contract before you trust the rollup. " +
   "An upgrade with --resume-at disowns all earlier contracts."
 
-/** The worst doubt decides the result, and the text has all of them. */
+const unverified: Readonly<Record<Doubt["about"], string>> = {
+  creation: "whether a contract was created with an invented block or a hidden verifier",
+  line: "whether bridges trust a foreign contract",
+  verifierCode: "whether a verifier accepts false proofs"
+}
+
+/** The text has all doubts. A warning does not hide a skipped check, because the checked party can cause both. */
 const checkOf = (subject: string, about: Doubt["about"], all: Effect.Effect<ReadonlyArray<Doubt>, Error>): Check => {
-  const textIf = (worst: Doubt["level"]): Effect.Effect<string | undefined, Error> =>
-    Effect.map(all, (doubts) => {
-      const own = doubts.filter((doubt) => doubt.about === about)
-      return own[0]?.level === worst ? own.map(({ text }) => text).join("; ") : undefined
-    })
+  const own = Effect.map(all, (doubts) => doubts.filter((doubt) => doubt.about === about))
+  const textIf = (worst: Doubt["level"], doubts: ReadonlyArray<Doubt>): string | undefined =>
+    doubts[0]?.level === worst ? doubts.map(({ text }) => text).join("; ") : undefined
+  const cautionOf = (doubts: ReadonlyArray<Doubt>): Caution | undefined => {
+    const problem = textIf("warning", doubts.filter(({ level }) => level !== "unchecked"))
+    return problem === undefined ? undefined : { problem, cure: doubts[0]!.cure ?? cure }
+  }
+  const finding = (problem: string): Finding => new Finding({ problem, advice: { rule: deploymentRules[about] } })
   const look = Effect.gen(function*() {
     // A contract can make the reading fail, so that must not pass.
-    const problem = yield* Effect.catch(textIf("fault"), ({ message }) => Effect.succeed(message))
-    if (problem !== undefined) return yield* new Finding({ problem, advice: { rule: deploymentRules[about] } })
-    const reason = yield* Effect.orDie(textIf("unchecked"))
-    if (reason !== undefined) return yield* new Unchecked({ reason })
+    const doubts = yield* Effect.mapError(own, ({ message }) => finding(message))
+    const problem = textIf("fault", doubts)
+    if (problem !== undefined) return yield* finding(problem)
+    const caution = cautionOf(doubts)
+    const reason = textIf("unchecked", caution ? doubts.filter(({ level }) => level === "unchecked") : doubts)
+    if (reason !== undefined) return yield* new Unchecked({ reason, caution, unverified: unverified[about] })
   })
-  const caution = Effect.orDie(Effect.zipWith(textIf("warning"), all, (problem, doubts) => {
-    return problem === undefined ? undefined : { problem, cure: doubts.find((doubt) => doubt.about === about)?.cure ?? cure }
-  }))
-  return { subject, needs: "their code", look, caution, remark: Effect.orDie(textIf("remark")) }
+  const remark = Effect.map(Effect.orDie(own), (doubts) => textIf("remark", doubts))
+  return { subject, needs: "their code", look, caution: Effect.map(Effect.orDie(own), cautionOf), remark }
 }
 
 /** @param office the state update that the file describes */

@@ -124,10 +124,12 @@ const withStart = (genesis: Requirement, deployment: Deployment, start: Header |
   return { ...genesis, problem: Effect.map(genesis.problem, (problem) => problem ?? other) }
 }
 
+const whoValidates = "whether the rollup has the validators that you expect"
+
 /** A file may still list the first validators. But a deployer can replace well-known ones before it publishes that file. */
 const replacedValidators = (client: PublicClient, deployment: Deployment, { validators }: Expected): Check["caution"] =>
   Effect.mapBoth(Effect.tryPromise(() => readOne(client, "latest", registryGetters(deployment).validatorKeys)), {
-    onFailure: () => new Unchecked({ reason: "L1 did not tell the active validators" }),
+    onFailure: () => new Unchecked({ reason: "L1 did not tell the active validators", unverified: whoValidates }),
     onSuccess: (active) =>
       active === validators ? undefined : {
         problem: "the file lists the first validators, and a hand-over has replaced them",
@@ -145,6 +147,10 @@ const marketCheck = (client: PublicClient, { vault }: Deployment): Check => ({
     onSuccess: (market) => hasFund({ market }) ? undefined : withoutMarket
   })
 })
+
+const skip = (subject: string, reason: string, unverified: string): Check => {
+  return { subject, look: new Unchecked({ reason, unverified }) }
+}
 
 const riskCheck = ({ cure, problem, subject }: Omit<Risk, "values">): Check => {
   return { subject, look: Effect.void, caution: Effect.succeed({ problem, cure }) }
@@ -166,10 +172,10 @@ const incentiveChecks = Effect.fnUntraced(function*(
 /** What is not checked, because the files do not say what L1 should have. */
 const uncheckedIn = ({ parameters, validators }: Expected): ReadonlyArray<Check> => [
   ...(parameters === undefined
-    ? [{ subject: "the parameters", look: new Unchecked({ reason: "addresses.json does not have them: pass join.json or --config" }) }]
+    ? [skip("the parameters", "addresses.json does not have them: pass join.json or --config", "whether upgrades have a timelock")]
     : []),
   ...(validators === undefined
-    ? [{ subject: "the validators", look: new Unchecked({ reason: "the file does not have their keys: pass rollup.json with --config" }) }]
+    ? [skip("the validators", "the file does not have their keys: pass rollup.json with --config", whoValidates)]
     : [])
 ]
 
@@ -216,7 +222,10 @@ export const checkDeployment = Command.make(
     })
     const remarks: Partial<Record<Requirement["name"], Check["remark"]>> = {
       code: Effect.orElseSucceed(lacksOf(client, deployment), () => undefined),
-      governor: Effect.orElseSucceed(Effect.tryPromise(() => describeGovernance(client, deployment)), () => "unknown"),
+      governor: Effect.tryPromise({
+        try: () => describeGovernance(client, deployment),
+        catch: () => new Unchecked({ reason: "L1 did not tell who it is", unverified: "whether one key can upgrade the rollup" })
+      }),
       verifiers: Effect.orElseSucceed(decidedIn(client, deployment, expected), () => undefined)
     }
     const checks = requirements.map((each): Check => {

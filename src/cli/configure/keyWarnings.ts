@@ -1,18 +1,16 @@
 /**
  * What `configure` says of a key folder that is for development only.
  */
-import { Effect, type FileSystem } from "effect"
+import { Effect } from "effect"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { mockCure, mockDanger } from "../../domain/MockProofs.ts"
+import { holdsMock } from "../../proofs/command/VerifierFile.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
-import { readVerifierCode } from "../../rollup/creation/VerifierCode.ts"
 import type { Step } from "../init/questions.ts"
 
 /** The verifier's code may come later. */
-export const hasMock = (keys: string): Effect.Effect<boolean, never, FileSystem.FileSystem> => {
-  return Effect.match(readVerifierCode(keys), { onSuccess: (code) => code.isMock === true, onFailure: () => false })
-}
+export const hasMock = (keys: string): Effect.Effect<boolean> => Effect.orElseSucceed(holdsMock(keys), () => false)
 
 /** These do not stop `configure`, because a team may take a mock only to see a forecast. */
 export const keyWarnings = Effect.fnUntraced(function*(
@@ -21,7 +19,7 @@ export const keyWarnings = Effect.fnUntraced(function*(
   allowed: boolean
 ): Step<ReadonlyArray<string>> {
   const keys = yield* readKeyFolder(folder)
-  if (isDevelopmentChain(chainId) || !keys.developmentOnly) return []
+  if (isDevelopmentChain(chainId)) return []
   const isMock = yield* hasMock(folder)
   const option = "set `developmentKeys` in this file, as --development-keys does,"
   const unfit = yield* unfitKeys({ ...keys, isMock }, { chainId, allowed, option })

@@ -6,6 +6,7 @@ import { Flag, Prompt } from "effect/cli"
 import { lstatSync } from "node:fs"
 import { writeMockKeys } from "../../devnet/MockKeys.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { holdsMock } from "../../proofs/command/VerifierFile.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { unfitKeys } from "../../proofs/keys/DevelopmentKeys.ts"
 import { ask, type ScopedStep, type Step } from "./questions.ts"
@@ -34,7 +35,10 @@ export const provideMock = Effect.fnUntraced(function*(folders: ReadonlyArray<st
 const needsConsent = Effect.fnUntraced(function*(chainId: number, folders: ReadonlyArray<string>): Step<boolean> {
   if (isDevelopmentChain(chainId)) return false
   const { length } = yield* Effect.filter(folders, (folder) => {
-    return Effect.match(readKeyFolder(folder), { onSuccess: (keys) => keys.developmentOnly, onFailure: () => false })
+    return readKeyFolder(folder).pipe(
+      Effect.flatMap(({ developmentOnly }) => developmentOnly ? Effect.succeed(true) : holdsMock(folder)),
+      Effect.orElseSucceed(() => false)
+    )
   })
   return length > 0 && (yield* unfitKeys({ developmentOnly: true }, { chainId, allowed: true, option: "" })) === undefined
 })

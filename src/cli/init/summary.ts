@@ -50,6 +50,13 @@ const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
   ].map((step, i) => `${i + 1}. ${step}`)
 ]
 
+/** `init` reads only files, and the rollup's team wrote those. */
+const uncheckedContracts = ({ node }: NewNode): string => {
+  const keys = keyFolders(node.proving).flatMap((folder) => ["--keys", folder])
+  const check = shellCommand("lignum", "check", "deployment", node.l1.addressesFile, "--l1", "URL", ...keys, "--as-prover")
+  return `\`init\` has not checked the rollup's contracts, and false ones could keep your bond. Before you register, run ${check}.`
+}
+
 const advice = ({ node, rollup }: NewNode): Lines => [
   ...isDevelopmentChain(rollup.chainId) ? [] : explainOneProvider(node),
   ...node.gossip === undefined ? [withoutPeers] : [],
@@ -68,6 +75,7 @@ export const summarise = Effect.fnUntraced(function*(made: NewNode): Step<Lines>
   const paragraphs = [
     rollup.mockProofs ? [mockWarning] : [],
     nextSteps(made),
+    isDevelopmentChain(rollup.chainId) ? [] : [uncheckedContracts(made)],
     limits.highestBaseFee === undefined ? [] : explainLimits(node, rollup, limits.highestBaseFee),
     limits.warnings,
     [...advice(made), ...yield* describeCommands(keyFolders(node.proving))],

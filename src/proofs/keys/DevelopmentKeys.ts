@@ -26,7 +26,7 @@ export const unfitKeys = Effect.fnUntraced(function*(
   { developmentOnly, isMock }: Pick<KeyManifest, "developmentOnly"> & { readonly isMock?: boolean | undefined },
   { allowed, chainId, option }: { readonly chainId: number; readonly allowed: boolean; readonly option: string }
 ): Effect.fn.Return<string | undefined> {
-  if (!developmentOnly || isDevelopmentChain(chainId)) return undefined
+  if (!(developmentOnly || isMock) || isDevelopmentChain(chainId)) return undefined
   if (isMock) return unfitMock(chainId, allowed, option)
   const danger = "they are for development only, and their maker can forge proofs"
   const remedy = "make keys in a ceremony (docs/rollup/ceremony.md)"

@@ -46,6 +46,15 @@ const isAnyOnL1 = (
 }
 
 /**
+ * `mockProofs` stays in the deployment after an upgrade to real proofs, so only the folder's verifier shows a mock whose
+ * manifest denies being one. Without that file, the team's own consent decides.
+ */
+const deniesMock = Effect.fnUntraced(function*({ developmentKeys }: Deployment, folder: string): Effect.fn.Return<boolean> {
+  const { holdsMock } = yield* Effect.promise(() => import("../../proofs/command/VerifierFile.ts"))
+  return yield* Effect.orElseSucceed(holdsMock(folder), () => developmentKeys)
+})
+
+/**
  * Refuses a node without any keys that the contracts verify, and development keys unless deployment and node both allow
  * them. Further keys may be those of an earlier, a later or a withdrawn state update.
  *
@@ -66,8 +75,7 @@ export const expectKeysOf = Effect.fnUntraced(function*(
   }
   for (const { developmentOnly, folder: keys } of folders) {
     const reason = yield* unfitKeys(
-      // The folder's verifier is not compiled here, so the deployment tells whether it is a mock.
-      { developmentOnly, isMock: deployment.mockProofs },
+      { developmentOnly, isMock: deployment.mockProofs && (developmentOnly || (yield* deniesMock(deployment, keys))) },
       {
         chainId,
         allowed: developmentKeys && proving.developmentKeys,

@@ -1,22 +1,22 @@
 /**
  * The verifiers of proof systems as they are deployed (ST-3).
  */
-import { Effect, Option, Schema } from "effect"
+import { Effect, Option } from "effect"
 import { resolve } from "node:path"
 import { bytesToHex, encodeDeployData, type Hex } from "viem"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
-import { type Address, type Bytes32, HexBytes } from "../../domain/Hash.ts"
+import { type Address, type Bytes32, type HexBytes } from "../../domain/Hash.ts"
 import type { ProofSystemId } from "../../domain/Proof.ts"
 import { adviceOnMerging } from "../../domain/contracts/MergingPay.ts"
 import { loadVerifyingKeys } from "../../proofs/keys/CircuitKeys.ts"
-import { KeyFileDamaged, type KeyFileError, type KeyManifest, readKeyFile } from "../../proofs/keys/CircuitManifest.ts"
+import { type KeyFileError, type KeyManifest, readKeyFile } from "../../proofs/keys/CircuitManifest.ts"
 import { readCommandManifest, readKeyText } from "../../proofs/command/CommandManifest.ts"
+import { readCreationCode } from "../../proofs/command/VerifierFile.ts"
 import { type HonkManifest, readHonkManifest, verifierSourceFile } from "../../proofs/honk/HonkManifest.ts"
 import { readKeyFolder } from "../../proofs/KeyFolder.ts"
 import { forgeable, type VerifyingKeys, verifyingKeysHash, verifyingKeyWords } from "../../proofs/keys/VerifierKeys.ts"
 import { groth16BatchVerifierAbi, ultraHonkVerifierAbi } from "../../chains/l1/contracts/abi.ts"
 import {
-  compileContract,
   compileGenerated,
   compileSource,
   type ContractBuild,
@@ -93,18 +93,6 @@ export const ultraHonkVerifier = ({ blockGates, developmentOnly, verifyingKeysHa
       data: ({ contracts }, before) => encodeDeployData({ abi: ultraHonkVerifierAbi, bytecode: contracts.UltraHonkVerifier.bytecode, args: [before!] })
     }
   ]
-})
-
-const decodeCode = Schema.decodeUnknownEffect(HexBytes)
-
-/** Reads the creation code of a contract from its Solidity source, or from a file in hexadecimal. */
-export const readCreationCode = Effect.fnUntraced(function*(file: string): Effect.fn.Return<HexBytes, KeyFileError | ContractsDoNotCompile> {
-  if (file.endsWith(".sol")) return yield* compileContract(file)
-  const text = (yield* readKeyText(file)).trim().toLowerCase()
-  return yield* Effect.mapError(
-    decodeCode(text.startsWith("0x") ? text : `0x${text}`),
-    () => new KeyFileDamaged({ path: file, expected: "a contract in Solidity (.sol), or its creation code in hexadecimal", found: "other text" })
-  )
 })
 
 /** Reads the verifier that belongs to a key folder. The folder's manifest says of which proof system it is. */

@@ -36,7 +36,7 @@ export const describeInheritance = Effect.fnUntraced(function*(
     successor === "upgrade" ? opens : yield* describeNewestOpen(review),
     ...warnings.map(({ text }) => `WARNING: ${text}.`),
     ...warnings.length === 0 ? [] : ["Only an upgrade with --resume-at disowns the earlier contracts StateUpdate."],
-    ...unchecked.map(({ text }) => `An earlier contract is not checked: ${text}.`)
+    ...unchecked.map(({ text }) => `WARNING: bridges go on trusting a contract that is not checked: ${text}.`)
   ]
 })
 

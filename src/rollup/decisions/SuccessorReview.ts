@@ -9,14 +9,14 @@ import { type L1StepFailed, onL1Step } from "../../chains/l1/account/AccountStep
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import { checkpointRegistryAbi, groth16BatchVerifierAbi, stateUpdateAbi } from "../../chains/l1/contracts/abi.ts"
 import type { ContractBuild, ContractsDoNotCompile } from "../../chains/l1/contracts/ContractBuild.ts"
-import { successorParameters } from "../../chains/l1/contracts/DeploymentCheck.ts"
+import { isCreatedBy, successorParameters } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { isWindDown, verifierIn, verifiersIn, windDownAbi } from "../../chains/l1/contracts/Successors.ts"
 import { revertOf } from "../../chains/l1/Calls.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
 import { readOne, registryGetters, stateUpdateGetters, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { Checkpoint } from "../../domain/Checkpoint.ts"
-import { earlierCreation } from "../../chains/l1/contracts/EarlierRevisions.ts"
+import { earlierCreation, earlierRevisionOf } from "../../chains/l1/contracts/EarlierRevisions.ts"
 import { unitOf } from "../../domain/BatchWords.ts"
 import { hasFund, refundFigures } from "../../domain/contracts/MarketRules.ts"
 import { designations } from "../../domain/contracts/ProtocolParameters.ts"
@@ -26,6 +26,7 @@ import { type Address, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
 import { createsMock } from "../../chains/l1/contracts/MockGuard.ts"
 import { CreationSearch } from "../trust/CreationSearch.ts"
+import { fromFactory } from "../trust/Doubts.ts"
 import type { LineageOptions } from "../trust/Lineage.ts"
 import { folderOf } from "../trust/VerifierOrigin.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
@@ -63,6 +64,8 @@ const creationOf = async (subject: Pick<Subject, "client" | "created">, address:
   return (hint && await new CreationSearch(subject.client).from(hint.fromBlock, address))?.data ?? "0x"
 }
 
+const isFromFactory = ({ client, deployment }: Subject, address: Address): Promise<boolean> => new CreationSearch(client).isFromFactory(deployment, address)
+
 export const keysIn = (rollup: Pick<Review, "client">, address: Address): Promise<Hex | undefined> =>
   unlessReverted(
     rollup.client.readContract({ address, abi: groth16BatchVerifierAbi, functionName: "verifyingKeysHash" })
@@ -75,6 +78,7 @@ const originOf = async (
   keys: Hex | undefined
 ): Promise<string> => {
   const data = await creationOf(subject, address)
+  if (data === "0x" && await isFromFactory(subject, address)) throw new Error(fromFactory(`its verifier ${address}`))
   const built = await folderOf({ build, built: subject.built }, keys, data)
   const mock = "a mock, whose proofs anyone can forge"
   if (built?.developmentOnly)
@@ -86,7 +90,8 @@ const originOf = async (
   const own = (["Groth16BatchVerifier", "UltraHonkVerifier"] as const).find((name) => data.startsWith(build.contracts[name].bytecode))
   return own === undefined
     ? "WARNING: its code is not known to be lignum's, and may accept any proof. Compare it with your own build: --keys FOLDER"
-    : `it is lignum's ${own}. The keys decide what it accepts, so compare them with your own: --keys FOLDER`
+    : `WARNING: it is lignum's ${own}, but its keys are not checked, and they decide what it accepts. ` +
+      "Compare them with your own: --keys FOLDER"
 }
 
 const describeVerifier = async (
@@ -283,6 +288,15 @@ export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): 
   const build = yield* compiledContracts
   const bytecode = upgradeCodeIn(build, data)
   if (bytecode !== undefined) return yield* describeUpgrade(subject, build, bytecode, data)
+  // A team may install audited code of its own. Only a forger needs lignum's code with another creation.
+  if (isCreatedBy(build.contracts.StateUpdate.bytecode, code) || earlierRevisionOf("StateUpdate", code) !== undefined) {
+    const isForged = data === "0x"
+      ? yield* Effect.promise(() => isFromFactory(subject, contract))
+      : earlierCreation("StateUpdate", data) === undefined
+    const forged = `${contract} has the code of lignum's contract StateUpdate, but was not created as lignum creates it, ` +
+      "so its storage can hold an invented block. Do not approve it"
+    if (isForged) return yield* refuse(forged)
+  }
   if (subject.built.length > 0)
     return yield* refuse(`${contract} is not known to be lignum's contract StateUpdate, so --keys cannot be compared`)
   if ((yield* onL1Step(step, () => isWindDown(client, contract))) && data.startsWith(yield* windDownCode)) {

@@ -21,11 +21,19 @@ export interface FoundCreation {
   readonly data: Hex
 }
 
+/**
+ * The usual factory for CREATE2, which every public chain has had for years. Code at an old block shows that the
+ * provider has that block's state.
+ */
+const ancientContract = toAddress("0x4e59b44847b379578588920cA78FbF26c0B4956C")
+
 type Found = Promise<FoundCreation | undefined>
 
 export class CreationSearch {
   readonly #client: PublicClient
-  readonly #readBlocks = new Set<number>()
+  /** The number of transactions in each block that was read. */
+  readonly #readBlocks = new Map<number, number>()
+  readonly #firstBlocks = new Map<Address, number>()
   readonly #found = new Map<Address, FoundCreation>()
 
   constructor(client: PublicClient) {
@@ -52,7 +60,7 @@ export class CreationSearch {
     const hint = recorded.findLast(({ contract }) => contract === address)
     const ways: ReadonlyArray<() => Found> = [
       async () => hint === undefined ? this.#found.get(address) : this.from(hint.fromBlock, address),
-      async () => this.#among([await this.#firstBlockWithCode(rollup.block, address)], address),
+      async () => this.#among([await this.#firstBlockWithCode(address)], address),
       async () => {
         const last = this.#found.get(successor)?.block ?? await this.#blockOfNaming(rollup, successor)
         if (last === undefined) return undefined
@@ -66,6 +74,25 @@ export class CreationSearch {
     return undefined
   }
 
+  /**
+   * Whether L1 shows that another contract has created this one: its code appears in a block in which no transaction
+   * creates it. False if the provider cannot show that.
+   */
+  async isFromFactory({ registry }: Pick<Deployment, "registry">, address: Address): Promise<boolean> {
+    const isShown = async (): Promise<boolean> => {
+      const first = await this.#firstBlockWithCode(address)
+      if (first === 0 || await this.#among([first], address) !== undefined || !this.#readBlocks.get(first)) return false
+      // A provider may answer with no code, and with no error, for a state that it has deleted.
+      const hasState = await this.#hasCode(registry, first - 1) || await this.#hasCode(ancientContract, first - 1)
+      return hasState && !(await this.#hasCode(address, first - 1)) && await this.#hasCode(address, first)
+    }
+    return isShown().catch(() => false)
+  }
+
+  async #hasCode(address: Address, block: number): Promise<boolean> {
+    return await this.#client.getCode({ address, blockNumber: BigInt(block) }) !== undefined
+  }
+
   async #among(blocks: ReadonlyArray<number>, address: Address): Found {
     for (const block of blocks) {
       if (this.#found.has(address)) break
@@ -74,20 +101,25 @@ export class CreationSearch {
       for (const { from, input, nonce } of transactions.filter(({ to }) => to === null)) {
         this.#found.set(toAddress(getContractAddress({ from, nonce: BigInt(nonce) })), { block, data: input })
       }
-      this.#readBlocks.add(block)
+      this.#readBlocks.set(block, transactions.length)
     }
     return this.#found.get(address)
   }
 
-  /** A binary search, which needs an archive node. */
-  async #firstBlockWithCode(least: number, address: Address): Promise<number> {
-    let low = least
+  /**
+   * A binary search. A pruned provider leads it to its oldest state. It covers the whole chain, because a forger can
+   * create its contract before the rollup.
+   */
+  async #firstBlockWithCode(address: Address): Promise<number> {
+    if (this.#firstBlocks.has(address)) return this.#firstBlocks.get(address)!
+    let low = 0
     let high = Number(await this.#client.getBlockNumber())
     while (low < high) {
       const middle = Math.floor((low + high) / 2)
-      if (await this.#client.getCode({ address, blockNumber: BigInt(middle) }) === undefined) low = middle + 1
-      else high = middle
+      if (await this.#hasCode(address, middle).catch(() => false)) high = middle
+      else low = middle + 1
     }
+    this.#firstBlocks.set(address, low)
     return low
   }
 

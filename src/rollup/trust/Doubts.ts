@@ -43,7 +43,13 @@ const ofVerifier = doubtsAbout("verifierCode")
 const notFound = (contract: string): string =>
   `the creation of ${contract} was not found. Put the team's successors.json beside join.json, or use an archive node`
 
-const judgeCreation = ({ address, creation, name }: Contract, { block }: Deployment): Doubts => {
+export const fromFactory = (contract: string): string =>
+  `${contract} was created by another contract, which can have written anything into its storage. ` +
+  "lignum creates each contract with a transaction of its own"
+
+const misplaced = (contract: string, { block }: Deployment): string => `no transaction in the ${searched} blocks from block ${block} on created ${contract}`
+
+const judgeCreation = ({ address, creation, name }: Contract, deployment: Deployment): Doubts => {
   const contract = `${name} (${address})`
   switch (creation) {
     case "lignum":
@@ -53,15 +59,17 @@ const judgeCreation = ({ address, creation, name }: Contract, { block }: Deploym
         "fault",
         `${contract} was created by other code, which can have written anything into its storage`
       )
+    case "factory":
+      return ofCreation("fault", fromFactory(contract))
     case "misplaced":
-      return ofCreation("fault", `no transaction in the ${searched} blocks from block ${block} on created ${contract}`)
+      return ofCreation("fault", misplaced(contract, deployment))
     case "not found":
       return ofCreation("unchecked", notFound(contract))
   }
 }
 
 const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office, systems = [] }: Claims): Doubts => {
-  const { acceptsJunk, address, folder, id, isOn, matches } = verifier
+  const { acceptsJunk, address, creation, folder, id, isOn, matches } = verifier
   // The id counts, too: a second entry of the same verifier would survive its switch-off.
   const listed = Object.entries(deployment.proofSystems)
   const [system] = listed.find(([, each]) => each.id === id && each.verifier === address) ?? []
@@ -73,6 +81,8 @@ const judgeVerifier = (verifier: Verifier, member: Address, { deployment, office
     return ofCreation("fault", hidden + ifStale)
   }
   const which = `the verifier ${address} of StateUpdate ${member}`
+  if (creation === "factory") return ofVerifier("fault", fromFactory(which))
+  if (creation === "misplaced") return ofVerifier("fault", misplaced(which, deployment))
   const isStated = member === office && system !== undefined
   // Development chains run on mock verifiers.
   const isPublic = !isDevelopmentChain(deployment.chainId)

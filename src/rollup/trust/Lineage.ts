@@ -25,13 +25,21 @@ import { readVerifierOrigin, type VerifierOrigin } from "./VerifierOrigin.ts"
 export interface Contract {
   readonly name: ContractName | "WindDown"
   readonly address: Address
-  /** Whose code created it. It is `misplaced` if the blocks that the file names for the deployment do not have it. */
-  readonly creation: "lignum" | "other" | "misplaced" | "not found"
+  /** Whose code created it, or why no transaction shows that. */
+  readonly creation: "lignum" | "other" | NoCreation
 }
+
+/**
+ * - `factory`: another contract created it, which lignum never does.
+ * - `misplaced`: the blocks that the file names for the deployment do not have it.
+ * - `not found`: the provider shows neither.
+ */
+type NoCreation = "factory" | "misplaced" | "not found"
 
 export interface Verifier extends VerifierOrigin {
   readonly id: number
   readonly isOn: boolean
+  readonly creation: "found" | NoCreation
   /** Set if it has the code of one of lignum's verifiers. Its creation can then be judged without a key folder. */
   readonly builtIn?: Contract | undefined
 }
@@ -98,12 +106,14 @@ class LineageReader {
   }
 
   /** @param member the member of the line that the contract was deployed with */
-  async #find(address: Address, member: Address): Promise<FoundCreation | "misplaced" | "not found"> {
+  async #find(address: Address, member: Address): Promise<FoundCreation | NoCreation> {
     const { deployment, recorded = [] } = this.#options
     const stated = member === deployment.stateUpdate
       ? await this.#search.from(deployment.block, address).catch(() => "not found" as const)
       : "not found"
-    return await this.#search.anywhere(deployment, recorded, address, member) ?? stated ?? "misplaced"
+    const found = await this.#search.anywhere(deployment, recorded, address, member) ?? stated
+    if (found !== "not found") return found ?? "misplaced"
+    return await this.#search.isFromFactory(deployment, address) ? "factory" : found
   }
 
   /** Also returns the constructor's arguments, if lignum's code created the contract. */
@@ -119,8 +129,9 @@ class LineageReader {
       ? this.#windDown!
       : earlierCreation(name, data) ?? this.#build.contracts[name].bytecode
     if (!data.startsWith(code)) return { contract: { name, address, creation: "other" } }
-    // Programs read events from the file's block on, so a later block would hide the first ones.
-    const creation = block < this.#options.deployment.block ? "misplaced" : "lignum"
+    // Programs read events from the file's block on, so a later block would hide the first ones. Verifiers have none.
+    const hasEvents = !Object.values<string>(knownVerifiers).includes(name)
+    const creation = hasEvents && block < this.#options.deployment.block ? "misplaced" : "lignum"
     return { contract: { name, address, creation }, args: `0x${data.slice(code.length)}` }
   }
 
@@ -155,10 +166,12 @@ class LineageReader {
     const on = await verifiersById(client, address)
     const verifiers: Array<Verifier> = []
     for (const [id, verifier] of given?.map((each, i) => [i + 1, toAddress(each)] as const) ?? on) {
+      if (verifier === zeroAddress) continue
       const found = await this.#find(verifier, address)
       const data = typeof found === "string" ? undefined : found.data
       const origin = await readVerifierOrigin({ client, registry, build: this.#build, built }, verifier, data)
-      verifiers.push({ ...origin, id, isOn: on.has(id), builtIn: await this.#builtIn(verifier, address) })
+      const builtIn = await this.#builtIn(verifier, address)
+      verifiers.push({ ...origin, id, isOn: on.has(id), creation: typeof found === "string" ? found : "found", builtIn })
     }
     const resumesAt = parent === 0n ? await resumeOf(client, address) : Number(number)
     return { ...contract, links, verifiers, resumesAt, resumedRoot: parent === 0n ? undefined : toHex32(stateRoot) }

@@ -127,6 +127,8 @@ deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a c
   const proposal = json("proposal.json")
   const decision = { kind: "successor", contract: team, namings: 2, created: [{ contract, fromBlock: 0 }] }
   writeFileSync(at("proposal.json"), JSON.stringify({ ...proposal, decision }))
+  assert.include(await refused(its.approving(0)), "was not created as lignum creates it")
+  await its.chain.setCode({ address: team, bytecode: "0x60605ff3" })
   assert.include((await approve(0)).shown, "UNKNOWN CODE")
 
   const late = await pass("upgrade", "--successor", contract)

@@ -3,7 +3,7 @@
 import { expect } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
-import { concat, decodeDeployData, encodeDeployData, getAddress, pad, size, toHex } from "viem"
+import { concat, decodeDeployData, encodeDeployData, getAddress, getContractAddress, pad, size, toHex } from "viem"
 import { stateUpdateAbi as abi } from "../../../src/chains/l1/contracts/abi.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { CreationSearch } from "../../../src/rollup/trust/CreationSearch.ts"
@@ -28,7 +28,12 @@ const toolsOf = async (its) => {
   const [, stranger] = await chain.request({ method: "eth_accounts" })
   const mined = (hash) => chain.waitForTransactionReceipt({ hash, pollingInterval: 20 })
   const create = async (data) => {
-    return getAddress((await mined(await wallet.sendTransaction({ account: stranger, data }))).contractAddress)
+    return getAddress((await mined(await wallet.sendTransaction({ account: stranger, data, gas: 16_000_000n }))).contractAddress)
+  }
+  /** A constructor runs the creation code. */
+  const createByFactory = async (data) => {
+    const from = await create(concat(["0x61", toHex(size(data), { size: 2 }), "0x80600c5f395f5ff000", data]))
+    return getContractAddress({ from, nonce: 1n })
   }
   const { data } = await new CreationSearch(chain).from(0, join.stateUpdate)
   const first = decodeDeployData({ abi, bytecode, data }).args
@@ -60,7 +65,7 @@ const toolsOf = async (its) => {
     const keys = folders.flatMap((folder) => ["--keys", at(folder)])
     const ended = await lignumHere(["check", "deployment", at("join.json"), "--l1", url, "--json", ...keys])
     const results = lastLine(ended).checks.map(({ reason = "", result, severity, subject }) => {
-      return [subject, `${severity ?? result}: ${reason}`]
+      return [subject, `${result === "ok" ? severity ?? result : result}: ${reason}`]
     })
     return { code: ended.code, ...Object.fromEntries(results) }
   }
@@ -68,7 +73,7 @@ const toolsOf = async (its) => {
     expect(await check(folders)).toMatchObject({ code, [subject]: expect.stringMatching(pattern) })
   }
   const propose = (file, ...words) => its.ok(["propose", ...words, ...its.config, "--out", at(file)])
-  return { create, expectCheck, install, join, name, propose, redeploy, successor }
+  return { create, createByFactory, expectCheck, install, join, name, propose, redeploy, successor }
 }
 
 const governed = (name, test, fields = {}) => {
@@ -119,6 +124,31 @@ governed("a successor with lignum's code and another creation fails, also withou
   // anvil keeps the states of 256 blocks.
   await chain.mine({ blocks: 300 })
   await expectCheck(2, "their creation", fault)
+})
+
+governed("a successor or a verifier from a factory fails, and gets a warning if the provider cannot show that", async (its) => {
+  const { at, chain, createByFactory, expectCheck, join, name, ok, refused, successor, url } = its
+  const verifier = await createByFactory(leaving(await chain.getCode({ address: join.proofSystems["stand-in"].verifier })))
+  await name(await successor({ verifiers: [verifier] }))
+  for (const folders of [["keys-1"], []]) {
+    await expectCheck(2, "the verifiers' code", `^missing: the verifier ${verifier} .* was created by another contract`, folders)
+  }
+
+  const forged = await createByFactory(leaving(await chain.getCode({ address: await successor() })))
+  await its.propose("upgrade.json", "upgrade")
+  const honest = new RegExp(its.json("successors.json").at(-1).contract.slice(2), "gi")
+  const alike = (found) => found === found.toLowerCase() ? forged.slice(2).toLowerCase() : forged.slice(2)
+  writeFileSync(at("upgrade.json"), JSON.stringify(its.json("upgrade.json")).replace(honest, alike))
+  expect(await refused(["review", at("upgrade.json"), ...its.joined])).toContain("was not created as lignum creates it")
+  await its.install(forged)
+  await expectCheck(2, "their creation", `^missing: StateUpdate .${forged}. was created by another contract`)
+
+  // anvil keeps the states of 256 blocks.
+  await chain.mine({ blocks: 300 })
+  await expectCheck(0, "their creation", `^unchecked: the creation of StateUpdate .${forged}. was not found`)
+  expect(await ok(["check", "deployment", at("join.json"), "--l1", url, "--keys", at("keys-1")])).toMatch(
+    /^▲ .*WARNING about their creation.*It remains unverified whether a contract was created with an invented block/m
+  )
 })
 
 governed("a successor with another vault, or with a verifier under a second id, fails", async (its) => {
