@@ -16,7 +16,7 @@ import type { Part } from "./Part.ts"
 const runBatches = 4
 
 /** Whole nodes are slow, so a run gets fewer batches. It takes as long as before, and so does each proof. */
-const thinned = ({ source, terms, ...rest }: Setting): Setting => {
+export const thinned = ({ source, terms, ...rest }: Setting): Setting => {
   const factor = terms.settling.blocksPerUpdate / runBatches
   const settling = { ...terms.settling, blocksPerUpdate: runBatches }
   return {
@@ -51,7 +51,7 @@ export const heldRun = Effect.fnUntraced(function*(
 })
 
 /** A rollup that was deployed with the default `signalIdle`, after the upgrade that `docs/rollup/terms.md` advises. */
-const upgraded = ({ terms, ...rest }: Setting): Setting => {
+export const upgraded = ({ terms, ...rest }: Setting): Setting => {
   const market = { ...terms.market!, signalIdle: Duration.minutes(28), leadTime: Duration.minutes(17) }
   return { ...rest, terms: { ...terms, market } }
 }

@@ -19,7 +19,7 @@ import { bountyAt } from "../contracts/Turns.ts"
 import { raceTerms, type SubmissionTerms, turnTerms } from "../contracts/UpdateRewards.ts"
 import { type LostRaces, startsYielded } from "./LostRaces.ts"
 import type { Waiting } from "./Activity.ts"
-import { fittingHeadStart } from "./Takeover.ts"
+import { fittingWait, type HeadStart, type Place, startsOfLast, takeoverRoom } from "./Takeover.ts"
 import type { Turn } from "./Turn.ts"
 
 /** A live checkpoint beyond the tip. */
@@ -170,18 +170,23 @@ const revertOf = (rollup: RollupFacts, { proofDeadline }: ProtocolParameters) =>
   return { step: { _tag: "AnnounceRevert", oldest: checkpoint } as const, isDue: true }
 }
 
-/**
- * The time by which the first goes earlier in a race than the second.
- *
- * @param fitting the longest one that ends before flags count. It is ignored if no proof for L1 fits into it.
- */
-const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImpatient: boolean, fitting: number): number => {
+/** The time by which the first goes earlier in a race than the second. */
+const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImpatient: boolean): HeadStart => {
   // A node without patience still lets others finish their proofs for L1.
   const least = leastHeadStart(policy.parameters, policy.headStart, isImpatient)
-  if (policy.scalesHeadStart !== true) return least
+  if (policy.scalesHeadStart !== true) return { learned: least, shortest: least }
   const shortest = least + (policy.statedAssembly ?? 0)
-  const learned = Math.max(scaledHeadStart(least, assembly?.took ?? 0, policy.patience), shortest)
-  return fitting < shortest ? learned : Math.min(learned, fitting)
+  return { learned: scaledHeadStart(least, assembly?.took ?? 0, policy.patience), shortest }
+}
+
+/** This node's place in the race. Absent provers get no head start. */
+const placeOf = ({ lostRaces }: SettlingMemory, facts: SettlingFacts, { me, parameters }: SettlingPolicy): Place => {
+  const { absent, now, rollup: { lead, provers, tip } } = facts
+  const racers = absent === undefined ? provers : new Set([...provers].filter((prover) => !absent.has(prover)))
+  const behind = startsBehind(me, tip.hash, racers)
+  const drawn = startsInRun(lead, me, behind, absent)
+  const all = startsInRun(lead, me, behind + startsYielded(parameters, lostRaces, racers.size, now), absent)
+  return { drawn, yielded: all - drawn, last: startsOfLast(racers.size, lead?.leader !== undefined) }
 }
 
 /** Since when the tip could be continued. Proofs from before the node's start count as old as L1's idle time. */
@@ -248,9 +253,9 @@ const failsToAssemble = ({ failedAssembly }: SettlingMemory, { now, rollup }: Se
 
 /** The next step, by what L1, the proofs and the operator say. */
 export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, policy: SettlingPolicy): SettlingDecision => {
-  const { absent, now, rollup, wantsRaiseOf } = facts
+  const { now, rollup, wantsRaiseOf } = facts
   const { me, parameters, patience } = policy
-  const { lead, open, provers, tip, turn } = rollup
+  const { lead, open, tip, turn } = rollup
   // A node that cannot prove does not revert what others may be able to prove.
   if (!rollup.verifierOn) return { step: { _tag: "Wait", because: { _tag: "VerifierOff" } }, atAnyPrice: false, memory: before }
 
@@ -304,12 +309,10 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   if (led !== undefined && !isTimeToAssemble(led, rollup.timestamp, before, policy)) {
     return decided({ _tag: "Wait", because: led }, { hold, ready })
   }
-  const racers = absent === undefined ? provers : new Set([...provers].filter((prover) => !absent.has(prover)))
-  const starts = startsBehind(me, tip.hash, racers) + startsYielded(parameters, before.lostRaces, racers.size, now)
-  const yielded = isDesignated || facts.outrunBy === undefined ? 0 : waitForFaster(facts.outrunBy, patience)
-  const place = startsInRun(lead, me, starts, absent)
-  const fitting = lead?.leader === undefined ? Infinity : fittingHeadStart(parameters, racers.size, place)
-  const until = Math.ceil(ready.at + place * headStartOf(before, policy, atAnyPrice, fitting) + yielded)
+  const room = takeoverRoom(parameters, lead?.leader !== undefined)
+  const wait = fittingWait(room, placeOf(before, facts, policy), headStartOf(before, policy, atAnyPrice))
+  const forFaster = isDesignated || facts.outrunBy === undefined ? 0 : waitForFaster(facts.outrunBy, patience)
+  const until = Math.ceil(ready.at + wait + forFaster)
   const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const
   const submit = { _tag: "Submit", plan, open, terms: terms.success, ...led && { waits: led } } as const
   const decision = decided(urgent || until <= now ? submit : { _tag: "Wait", because }, { hold, ready, revertible })

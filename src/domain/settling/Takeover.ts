@@ -19,8 +19,10 @@ const inclusionTime = 48_000
 /** With more provers than these, head starts shrink. */
 const plannedProvers = 8
 
-/** The head starts that the last of so many provers waits, with those of the leader and the deputy. */
-const startsOfLast = (provers: number): number => 2 + headStartsBehind(Math.max(provers - 1, 0))
+/** The head starts that the last of so many provers waits. A leader and its deputy have one each. */
+export const startsOfLast = (provers: number, hasLeader: boolean): number => {
+  return (hasLeader ? 2 : 0) + headStartsBehind(Math.max(provers - 1, 0))
+}
 
 const reservedTime = (parameters: Pick<ProtocolParameters, "market" | "targetLag">): number => {
   return 1_000 * ((rulesOf(parameters).leadTime ?? 0) + deputyTimeOf(parameters))
@@ -37,20 +39,53 @@ export const takeoverTime = (parameters: ProtocolParameters, encodeTime: number)
   const least = leastHeadStart(parameters, undefined, false)
   const scaled = scaledHeadStart(least, encodeTime, 1_000 * market.updateInterval)
   const headStart = Math.max(scaled, least + encodeTime)
-  return reservedTime({ ...parameters, market }) + startsOfLast(plannedProvers) * headStart + encodeTime + inclusionTime
+  const wait = startsOfLast(plannedProvers, true) * headStart
+  return reservedTime({ ...parameters, market }) + wait + encodeTime + inclusionTime
 }
 
 /**
- * The longest head start with which every prover acts before flags count. One more is left for its own update.
- *
- * Without this limit, no `signalIdle` would be long enough. A node learns its head start from rivals that overtake it,
- * so an operator could settle one held run at the last moment, and hold the next one for much longer.
- *
- * @param starts the head starts that this node waits, which are more than the last prover's after lost races
+ * The time from when a rival can begin until flags count. Without a leader, the rival can begin once the update is full.
+ * A rollup without `signalIdle` counts flags at any time, so haste gains nothing there.
  */
-export const fittingHeadStart = (parameters: ProtocolParameters, provers: number, starts: number): number => {
-  const room = 1_000 * rulesOf(parameters).signalIdle - reservedTime(parameters)
-  return room / (Math.max(starts, startsOfLast(provers)) + 1)
+export const takeoverRoom = (parameters: ProtocolParameters, hasLeader: boolean): number => {
+  const { signalIdle, updateInterval } = rulesOf(parameters)
+  if (signalIdle === 0) return Infinity
+  return 1_000 * signalIdle - (hasLeader ? reservedTime(parameters) : 1_000 * updateInterval)
+}
+
+/** A node's place in a race, in head starts. */
+export interface Place {
+  /** Behind the leader, the deputy and the provers that are drawn before the node. */
+  readonly drawn: number
+  /** What the node waits beyond that after lost races. */
+  readonly yielded: number
+  /** The place of the last prover. */
+  readonly last: number
+}
+
+export interface HeadStart {
+  /** What the node has learned from rivals that overtook it. */
+  readonly learned: number
+  /** With less, the next prover would begin before the proof for L1 can be finished. */
+  readonly shortest: number
+}
+
+/**
+ * How long a node lets others go first, so that its own update still arrives before flags count.
+ *
+ * Rivals control two parts of that wait. They teach the node a long head start by overtaking it late, and they make it
+ * yield by outbidding it. So both parts shrink to fit into the room. Neither limit is ever lifted: if the room is too
+ * small, the node waits the shortest head start at its drawn place.
+ *
+ * Example: the room is 9 minutes, and the shortest head start 1.4. A node is drawn 3.6 head starts behind, has learned
+ * one of 10 minutes, and would yield 3 more. It waits 6.8 minutes instead of 66.
+ */
+export const fittingWait = (room: number, { drawn, last, yielded }: Place, { learned, shortest }: HeadStart): number => {
+  // One more head start is left for the node's own update.
+  const fitting = room / (Math.max(drawn + yielded, last) + 1)
+  const headStart = Math.max(Math.min(learned, fitting), shortest)
+  const latest = room - shortest - inclusionTime
+  return Math.max(Math.min((drawn + yielded) * headStart, latest), drawn * shortest)
 }
 
 /**
@@ -61,5 +96,5 @@ export const fittingHeadStart = (parameters: ProtocolParameters, provers: number
  */
 export const fitsTakeover = (parameters: ProtocolParameters, encodeTime: number): boolean => {
   const shortest = leastHeadStart(parameters, undefined, false) + encodeTime
-  return shortest <= fittingHeadStart(parameters, plannedProvers, 0)
+  return shortest * (startsOfLast(plannedProvers, true) + 1) <= takeoverRoom(parameters, true)
 }

@@ -238,7 +238,7 @@ describe("ST-5: the head start where the proof for L1 is slow", () => {
   })
 
   it("is two slots of L1 in a rollup with a fund, also without patience, unless it is configured", () => {
-    const parameters = { ...defaults, market: { refundMaxBaseFee: 1n } }
+    const parameters = { ...defaults, market: { ...noMarketRules, refundMaxBaseFee: 1n } }
     const impatient = { ...fresh, settlable: { of: ref(0).hash, at: 0 } }
     const both = (policy) => [waits(fresh, { policy }), waits(impatient, { now: 400_000, policy })]
     assert.deepStrictEqual(both({ parameters, headStart: undefined }), [24_000, 24_000])
@@ -254,7 +254,7 @@ describe("ST-5: the head start where the proof for L1 is slow", () => {
 })
 
 describe("FM-7: a node that wants a higher price", () => {
-  const parameters = { ...defaults, market: { signalIdle: 600 } }
+  const parameters = { ...defaults, market: { ...noMarketRules, signalIdle: 600 } }
   /** Looks at an L1 time, in hours. The open checkpoints were registered at `since`. */
   const look = (memory, hours, { change = {}, since = 0, wants = 1_000_000n, own = {} } = {}) => {
     const open = [2, 4].map((each) => ({ checkpoint: checkpoint(each), registeredAt: BigInt(since * hour) }))
@@ -275,7 +275,7 @@ describe("FM-7: a node that wants a higher price", () => {
     assert.strictEqual(look(holding, 1, { change: { timestamp: late.timestamp, revertDueAt: late.timestamp + 90n } }).does, "Submit")
     const behind = look(fresh, 3)
     assert.deepStrictEqual([behind.does, look(behind.next, 3.5, { since: 3 }).does], ["Submit", "AwaitsRaise"])
-    assert.strictEqual(look(fresh, 0, { own: { parameters: { ...defaults, market: { signalIdle: 2 * hour } } } }).does, "Submit")
+    assert.strictEqual(look(fresh, 0, { own: { parameters: { ...defaults, market: { ...noMarketRules, signalIdle: 2 * hour } } } }).does, "Submit")
   })
 
   it("gives up after two hours, although a rival's updates reset the idle clock", () => {
@@ -308,11 +308,13 @@ describe("ST-12: led runs", () => {
   })
 
   /** The minutes for which the last of so many provers waits in a run that has opened after 27. */
-  const lastWait = (signalIdle, count, memory) => {
-    const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 2, leadTime: 1_440, signalIdle: 60 * signalIdle }
+  const lastWait = (signalIdle, count, memory, leadTime = 24, otherLead = undefined) => {
+    const times = { leadTime: 60 * leadTime, signalIdle: 60 * signalIdle, updateInterval: 960 }
+    const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 1, updateBlocks: 2, ...times }
     const parameters = new ProtocolParameters({ ...defaults, market })
     const policy = { parameters, patience: 960_000, headStart: undefined, scalesHeadStart: true, statedAssembly: 60_000 }
-    const lead = { leader: other, deputy: { prover: prover(3), from: 0n }, lastBlock: 2, endsAt: 0n }
+    const held = { leader: other, deputy: { prover: prover(3), from: 0n }, lastBlock: 2, endsAt: 0n }
+    const lead = otherLead === undefined ? held : otherLead ?? undefined
     const provers = new Set(Array.from({ length: count - 1 }, (_, i) => prover(2 + i)))
     return decide({ rollup: { lead, provers }, policy, memory: { ...fresh, assembly: { of: "", took: 60_000 }, ...memory } }).goesAt / 60_000
   }
@@ -326,8 +328,38 @@ describe("ST-12: led runs", () => {
     assert.isAtMost(27 + lastWait(41, count, memory) + 1.4, 41)
   })
 
-  it("head starts stay as they are if they fit, or if no proof for L1 would", () => {
-    assert.deepStrictEqual([lastWait(41, 4), lastWait(28, 4)], [9.6, 9.6])
+  it("head starts stay as they are if they fit, and never shrink below one proof for L1", () => {
+    assert.deepStrictEqual([lastWait(41, 4), lastWait(28, 4)], [9.6, 5.6])
+  })
+
+  describe("FM-7: an operator has taught its only rival to wait, and to yield", () => {
+    const taught = { assembly: { of: "", took: 480_000 }, lostRaces: { count: 2, at: 0 } }
+    /** The proof for L1, and four slots for its transaction. */
+    const ownUpdate = 1.8
+    /** L1's idle time in minutes, if all of the operator's bonds are drawn before the rival. */
+    const idleTime = (signalIdle, leadTime, bonds, opensAfter) => lastWait(signalIdle, bonds + 1, taught, leadTime) + opensAfter + ownUpdate
+
+    it.each([
+      ["the derived lead time", 41, 24, 27, 105],
+      ["the shortened one", 28, 17, 19.125, 8]
+    ])("with %s, the manual has the fewest bonds that make flags count", (_, signalIdle, leadTime, opensAfter, bonds) => {
+      const isLate = (count) => idleTime(signalIdle, leadTime, count, opensAfter) > signalIdle + 1e-4
+      assert.strictEqual(Array.from({ length: 200 }, (_, i) => i + 2).find(isLate), bonds)
+    })
+
+    it("the wait grows only with the logarithm of the bonds, even if flags count before it ends", () => {
+      assert.closeTo(lastWait(28, 128, taught), 1.4 * (2 + 7), 0.001)
+    })
+
+    it("the limit holds for a run without a leader, and in the open race", () => {
+      for (const lead of [{ leader: undefined, lastBlock: 2, endsAt: 0n }, null]) {
+        assert.isAtMost(16 + lastWait(28, 3, taught, 24, lead) + ownUpdate, 28.001)
+      }
+    })
+
+    it("a rollup whose flags always count keeps the learned head start", () => {
+      assert.closeTo(lastWait(0, 2, { assembly: taught.assembly }, 24, null), 16.4, 0.001)
+    })
   })
 
   it("a deputy's head start behind the leader has passed when its time comes", () => {
