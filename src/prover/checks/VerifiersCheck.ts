@@ -18,6 +18,8 @@ const pathsOf = (folders: ReadonlyArray<KeyFolder>): string => folders.map(({ fo
 
 const dateOf = (seconds: bigint): string => new Date(1_000 * Number(seconds)).toISOString()
 
+const withoutExpired = ({ next, now }: TakenKeys): TakenKeys => ({ now, next: next?.isExpired ? undefined : next })
+
 const remarkOf = ({ next }: TakenKeys): string | undefined => {
   if (next === undefined || next.taken.length === 0) return undefined
   return `ready for the upgrade from ${dateOf(next.dueAt)} on, with the keys in ${pathsOf(next.taken)}`
@@ -42,7 +44,7 @@ export const verifiersCheck = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Check> {
   const read = (folder: string) => Effect.option(Effect.map(readKeyFolder(folder), (keys) => ({ ...keys, folder })))
   const folders = Array.getSomes(yield* Effect.forEach(keyFolders(proving), read))
-  const asked = yield* Effect.cached(keysOnL1(url, deployment, folders))
+  const asked = yield* Effect.cached(Effect.map(keysOnL1(url, deployment, folders), withoutExpired))
   const known = Effect.andThen(expectKeyFolder(proving), Effect.mapError(asked, ({ reason }) => new Unchecked({ reason })))
   return {
     subject: "the verifiers on L1",

@@ -13,6 +13,7 @@ import { Jobs } from "../jobs/Jobs.ts"
 import { proofSystemOf } from "../jobs/ProofJobs.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
 import { followOffice, type Office } from "../roles/settler/OfficeWatch.ts"
+import { SettlerOptions } from "../roles/settler/Settler.ts"
 
 interface Host {
   readonly name: string
@@ -39,6 +40,7 @@ const hostsWithoutKeys = Effect.fnUntraced(function*(
 export const watchHostKeys = Effect.gen(function*() {
   const withL1 = Effect.provideService(L1, yield* L1)
   const alarms = yield* Alarms
+  const { parameters } = yield* SettlerOptions
   const own: Host = { name: (yield* ProvingHost).name, systems: (yield* allSystems).map(proofSystemOf) }
   const look = Effect.fnUntraced(function*(hosts: ReadonlyArray<Host>, { predecessors, successor }: Office) {
     const now = predecessors === 0 ? [] : yield* hostsWithoutKeys(hosts)
@@ -49,7 +51,7 @@ export const watchHostKeys = Effect.gen(function*() {
   yield* (yield* Jobs).changes.pipe(
     Stream.map(({ hosts }) => hosts.map(({ can, name }): Host => ({ name, systems: can.proofSystems }))),
     Stream.changesWith((left, right) => Equal.equals(left, right)),
-    Stream.switchMap((hosts) => Stream.fromEffect(followOffice((office) => look([own, ...hosts], office)))),
+    Stream.switchMap((hosts) => Stream.fromEffect(followOffice(parameters, (office) => look([own, ...hosts], office)))),
     Stream.runDrain
   )
 })

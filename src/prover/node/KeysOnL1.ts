@@ -4,7 +4,8 @@
  */
 import { Effect, Predicate } from "effect"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { activeStateUpdate, readOne, registryGetters } from "../../chains/l1/contracts/Getters.ts"
+import { activeStateUpdate } from "../../chains/l1/contracts/Getters.ts"
+import { type NamedSuccessor, readSuccessor } from "../../chains/l1/contracts/Successors.ts"
 import { type L1Unavailable, systemIdOf } from "../../chains/l1/L1.ts"
 import { l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
@@ -21,8 +22,8 @@ export interface KeyFolder {
 
 export interface TakenKeys {
   readonly now: ReadonlyArray<KeyFolder>
-  /** Undefined while no successor is named. `dueAt` is in seconds. */
-  readonly next: { readonly dueAt: bigint; readonly taken: ReadonlyArray<KeyFolder> } | undefined
+  /** Undefined while no successor is named. */
+  readonly next: NamedSuccessor & { readonly taken: ReadonlyArray<KeyFolder> } | undefined
 }
 
 export const keysOnL1 = (
@@ -39,9 +40,8 @@ export const keysOnL1 = (
           return Effect.map(findSystemId(systemIdOf(deployment, system), takes), Predicate.isNotUndefined)
         })
       const inOffice = yield* ask("CheckpointRegistry.stateUpdate", () => activeStateUpdate(client, deployment))
-      const { successor } = registryGetters(deployment)
-      const named = yield* ask("CheckpointRegistry.successor", () => readOne(client, "latest", successor))
-      const next = named === null ? undefined : { dueAt: named.dueAt, taken: yield* takenBy(named.contract) }
+      const named = yield* ask("CheckpointRegistry.successor", () => readSuccessor(client, deployment))
+      const next = named && { ...named, taken: yield* takenBy(named.contract) }
       return { now: yield* takenBy(inOffice), next }
     }),
     { url, chainId: deployment.chainId }

@@ -127,7 +127,8 @@ const make = Effect.fnUntraced(function*() {
     }
     yield* SubscriptionRef.set(inUse, next)
   }, withPorts)
-  yield* superviseLoops({ "choice of proof systems": followOffice(choose) })
+  const { parameters } = yield* SettlerOptions
+  yield* superviseLoops({ "choice of proof systems": followOffice(parameters, choose) })
   return { all, changes: SubscriptionRef.changes(inUse) }
 })
 

@@ -13,7 +13,7 @@ import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { isCreatedBy, knownContracts, knownVerifiers } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import { earlierCreation, earlierRevisionOf } from "../../chains/l1/contracts/EarlierRevisions.ts"
 import * as Getters from "../../chains/l1/contracts/Getters.ts"
-import { isWindDown, resumeOf, verifiersById } from "../../chains/l1/contracts/Successors.ts"
+import { isWindDown, readSuccessor, resumeOf, verifiersById } from "../../chains/l1/contracts/Successors.ts"
 import { type Address, toAddress, toHex32, zeroAddress } from "../../domain/Hash.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
 import type { Created } from "../decisions/Proposal.ts"
@@ -178,22 +178,14 @@ class LineageReader {
   }
 }
 
-/** The named successor, unless the time to install it is over. */
-const readNamed = async ({ client, deployment }: LineageOptions): Promise<Address | undefined> => {
-  const { successionDelay, successor } = Getters.registryGetters(deployment)
-  const { delay, named } = await Getters.readAt(client, "latest", { delay: successionDelay, named: successor })
-  return named === null || (await client.getBlock()).timestamp > named.dueAt + BigInt(delay)
-    ? undefined
-    : named.contract
-}
-
 export const readLineage = Effect.fnUntraced(function*(
   options: LineageOptions
 ): Effect.fn.Return<Lineage, L1StepFailed | ContractsDoNotCompile> {
   const { client, deployment: { registry } } = options
   const step = "following the line of the contracts StateUpdate"
   const { hasWindDown, line, named } = yield* onL1Step(step, async () => {
-    const named = await readNamed(options)
+    const successor = await readSuccessor(client, options.deployment)
+    const named = successor?.isExpired ? undefined : successor?.contract
     const active = await Getters.activeStateUpdate(client, { registry })
     const line = [active, ...await Getters.predecessorsOf(client, { registry, stateUpdate: zeroAddress }, active)]
     const ending = await Promise.all([...line, named ?? active].map((address) => isWindDown(client, address)))

@@ -57,6 +57,16 @@ describe("a node and its state update", () => {
       assert.notInclude(yield* alarms, "ProofsNotTaken")
     }).pipe(Effect.provide(world)))
 
+  virtual("ST-10: the alarm about a successor ends when no one can install it any more", () =>
+    Effect.gen(function*() {
+      yield* startRoles()
+      yield* decide({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
+      yield* pass(110)
+      assert.include(yield* alarms, "SuccessorNamed")
+      yield* pass(30)
+      assert.notInclude(yield* alarms, "SuccessorNamed")
+    }).pipe(Effect.provide(world)))
+
   virtual("ST-10, ST-11: waits while its verifier is off, tells its operator, and settles again under the successor", () =>
     Effect.gen(function*() {
       yield* startRoles()

@@ -1,11 +1,13 @@
 // @module-tag realtime
 /** What a dishonest deployer or governor can put on L1, and what `check deployment` and `review` say about it. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
 import { concat, decodeDeployData, encodeDeployData, getAddress, getContractAddress, pad, size, toHex } from "viem"
 import { stateUpdateAbi as abi } from "../../../src/chains/l1/contracts/abi.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
+import { verifiersCheck } from "../../../src/prover/checks/VerifiersCheck.ts"
 import { CreationSearch } from "../../../src/rollup/trust/CreationSearch.ts"
 import { lastLine, lignumHere } from "../../cli/lignum.ts"
 import { entries, word } from "../deciding.ts"
@@ -87,6 +89,15 @@ governed("a predecessor that the file hides fails the check, and a review names 
   await install(join.stateUpdate)
   await expectCheck(2, "the upgrades", `^missing: .*hides its predecessor ${hidden}`)
   expect(await propose("upgrade.json", "upgrade")).toMatch(new RegExp(`WARNING: .*hides its predecessor ${hidden}`))
+})
+
+governed("a node's check stops speaking of an upgrade when its successor expires", async ({ at, join, name, passDays, successor, url }) => {
+  const remark = Effect.flatMap(verifiersCheck(url, join, { keys: [at("keys-1")] }), (check) => check.remark)
+  const ask = () => Effect.runPromise(Effect.provide(remark, NodeServices.layer))
+  await name(await successor())
+  expect(await ask()).toContain("ready for the upgrade")
+  await passDays(15)
+  expect(await ask()).toBeUndefined()
 })
 
 governed("a foreign successor gets a warning from its naming until a resumption disowns it", async (its) => {

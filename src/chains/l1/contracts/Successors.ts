@@ -10,7 +10,7 @@ import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
 import { hasView, isFromThirdRevision } from "./MarketCheck.ts"
-import { activeStateUpdate, predecessorsOf, readEach, readOne, registryGetters, stateUpdateGetters } from "./Getters.ts"
+import { activeStateUpdate, predecessorsOf, readAt, readEach, readOne, registryGetters, stateUpdateGetters } from "./Getters.ts"
 
 export const windDownAbi = parseAbi([
   "constructor(address vault, address to, uint8 systems)",
@@ -19,6 +19,22 @@ export const windDownAbi = parseAbi([
 ])
 
 export const isWindDown = (client: PublicClient, contract: Address): Promise<boolean> => hasView(client, contract, "woundDownTo")
+
+export interface NamedSuccessor {
+  readonly contract: Address
+  /** In seconds. */
+  readonly dueAt: bigint
+  /** Whether the time to install it is over. L1 keeps such a successor until the next naming, which may never come. */
+  readonly isExpired: boolean
+}
+
+export const readSuccessor = async (client: PublicClient, deployment: Deployment): Promise<NamedSuccessor | undefined> => {
+  const { successionDelay, successor } = registryGetters(deployment)
+  const { delay, named } = await readAt(client, "latest", { delay: successionDelay, named: successor })
+  if (named === null) return undefined
+  const { timestamp } = await client.getBlock()
+  return { contract: named.contract, dueAt: named.dueAt, isExpired: timestamp > named.dueAt + BigInt(delay) }
+}
 
 export interface Line {
   /** The state updates that are or were in office, newest first, without those that wind the rollup down. */

@@ -4,27 +4,49 @@
  * A node disconnects a peer that sends invalid proofs (OC-1). But no two nodes change their keys in the same instant,
  * and a proof of the other keys looks invalid. So around an installation, such a proof is only dropped. A node that
  * lacks the keys in office can judge nothing and has nothing to offer, so it stays connected and silent.
+ *
+ * Leniency lets each free identity cost more verifications, so it must end: five minutes after the installation, or
+ * when the successor expires.
  */
-import { Clock, Effect, Layer } from "effect"
+import { Clock, Effect, Layer, Option } from "effect"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
+import { defaultParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { type Judge, ProofGossip } from "../../gossip/ProofGossip.ts"
-import { IsPaused } from "../settler/OfficeWatch.ts"
+import { IsPaused, pendingSuccessor } from "../settler/OfficeWatch.ts"
+import { SettlerOptions } from "../settler/Settler.ts"
 
-/** In seconds of L1's time. A node without the new keys takes a minute to be sure of that. */
-const grace = 300n
+/** In milliseconds. A node without the new keys takes a minute to be sure of that. */
+const grace = 300_000
 
 /**
- * Returns whether an installation is near. The view has no time of the last one, so the first question counts. The next
- * one is due by this node's clock as well, because its L1 provider may stall.
+ * What the node knows of the keys in office:
+ * - `settled`: all honest peers use the same keys
+ * - `changing`: honest peers may use the previous keys, or the next ones
+ * - `unknown`: an installation is due, and the view of L1 has stalled
  */
-const watchChanges = (): (rollup: Rollup, nowMillis: number) => boolean => {
-  let last = { predecessors: 0, until: 0n }
-  return ({ block: { timestamp }, predecessors, successor }, nowMillis) => {
-    if (predecessors !== last.predecessors) last = { predecessors, until: timestamp + grace }
-    const now = Math.max(Number(timestamp), nowMillis / 1_000)
-    return timestamp < last.until || (successor !== null && now >= successor.dueAt)
-  }
-}
+type Keys = "settled" | "changing" | "unknown"
+
+/** The view has no time of the last installation, so the grace begins when this node first sees it. */
+const watchKeys = Effect.fnUntraced(function*(present: Effect.Effect<Rollup>): Effect.fn.Return<Effect.Effect<Keys>> {
+  const parameters = Option.getOrUndefined(yield* Effect.serviceOption(SettlerOptions))?.parameters ?? defaultParameters
+  let installed = { predecessors: 0, at: -Infinity }
+  let advanced: { readonly timestamp: bigint; readonly at: number } | undefined
+  return Effect.gen(function*() {
+    const [rollup, now, timeOfDay] = [yield* present, yield* uptime, yield* Clock.currentTimeMillis]
+    const { block: { timestamp }, predecessors } = rollup
+    if (predecessors !== installed.predecessors) installed = { predecessors, at: now }
+    if (timestamp !== advanced?.timestamp) advanced = { timestamp, at: advanced === undefined ? -Infinity : now }
+
+    const seenAt = 1_000 * Number(timestamp)
+    const successor = pendingSuccessor(rollup, parameters)
+    // This node's clock counts as well, because its provider may stall before the successor is due.
+    const isDue = successor !== null && Math.max(seenAt, timeOfDay) >= 1_000 * Number(successor.dueAt)
+    // A view that advances may only seem old, because this node's clock is wrong.
+    if (isDue && timeOfDay - seenAt > grace && now - advanced.at > grace) return "unknown"
+    return isDue || now - installed.at < grace ? "changing" : "settled"
+  })
+})
 
 const silent = (gossip: ProofGossip["Service"]): ProofGossip["Service"] => ({
   ...gossip,
@@ -34,12 +56,13 @@ const silent = (gossip: ProofGossip["Service"]): ProofGossip["Service"] => ({
   fetch: () => Effect.succeed(0)
 })
 
-const lenient = (gossip: ProofGossip["Service"], { present }: RollupView["Service"]): ProofGossip["Service"] => {
-  const isChanging = watchChanges()
-  const soften = (judge: Judge): Judge => (...heard) =>
-    Effect.flatMap(judge(...heard), (verdict) => {
-      if (verdict !== "reject") return Effect.succeed(verdict)
-      return Effect.zipWith(present, Clock.currentTimeMillis, (rollup, now) => isChanging(rollup, now) ? "useless" : verdict)
+const lenient = (gossip: ProofGossip["Service"], keys: Effect.Effect<Keys>): ProofGossip["Service"] => {
+  const soften = (judge: Judge): Judge =>
+    Effect.fnUntraced(function*(...heard) {
+      // Every honest proof may fail under outdated keys, so the node verifies nothing and blames no one.
+      if ((yield* keys) === "unknown") return "ignore"
+      const verdict = yield* judge(...heard)
+      return verdict === "reject" && (yield* keys) !== "settled" ? "useless" : verdict
     })
   return {
     ...gossip,
@@ -52,6 +75,7 @@ export const layerUpgradeGossip: Layer.Layer<ProofGossip, never, ProofGossip | R
   ProofGossip,
   Effect.gen(function*() {
     const gossip = yield* ProofGossip
-    return (yield* IsPaused) ? silent(gossip) : lenient(gossip, yield* RollupView)
+    const { present } = yield* RollupView
+    return (yield* IsPaused) ? silent(gossip) : lenient(gossip, yield* watchKeys(present))
   })
 )

@@ -6,10 +6,11 @@ import { Context, Effect, Equal, Option, Predicate, Schedule, Stream } from "eff
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
 import type { RollupState } from "../../../chains/l1/RollupState.ts"
 import { findSystemId } from "../../../chains/l1/SystemIds.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import { allSystems, type ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
-import { RollupView } from "../../../chains/l1/RollupView.ts"
+import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import { retry, type RetryOptions } from "../../../platform/telemetry/Retry.ts"
 
 /** What the validators decided about the state update. */
@@ -30,11 +31,24 @@ const asking: RetryOptions<L1Unavailable> = {
   alarm: ({ message }) => ({ _tag: "L1Unavailable", reason: message })
 }
 
-/** Asks L1 when the validators have decided about the state update. */
-export const followOffice = Effect.fnUntraced(function*(ask: (office: Office) => Effect.Effect<void, L1Unavailable>) {
+type Timelock = Pick<ProtocolParameters, "successionDelay">
+
+/** The successor that can still be installed. L1 keeps an expired one until the next naming, which may never come. */
+export const pendingSuccessor = ({ block, successor }: Rollup, { successionDelay }: Timelock): Office["successor"] => {
+  return successor !== null && block.timestamp <= successor.dueAt + BigInt(successionDelay) ? successor : null
+}
+
+/** Asks L1 when the validators have decided about the state update, and when a successor expires. */
+export const followOffice = Effect.fnUntraced(function*(
+  parameters: Timelock,
+  ask: (office: Office) => Effect.Effect<void, L1Unavailable>
+) {
   const { changes } = yield* RollupView
   yield* changes.pipe(
-    Stream.map(({ predecessors, successor, switchedOff }): Office => ({ predecessors, successor, switchedOff })),
+    Stream.map((rollup): Office => {
+      const { predecessors, switchedOff } = rollup
+      return { predecessors, successor: pendingSuccessor(rollup, parameters), switchedOff }
+    }),
     Stream.changesWith((left, right) => Equal.equals(left, right)),
     // A provider that is behind may answer for the state before the change. So the node asks again, also without one.
     Stream.switchMap((office) => Stream.fromEffectSchedule(retry(ask(office), asking), Schedule.spaced("5 minutes"))),
@@ -50,7 +64,7 @@ export const idOnL1 = (
 ): Effect.Effect<number | undefined, L1Unavailable> => findSystemId(systemIdOf(l1, name), (id) => l1.takesProofs(id, verifyingKeys, successor))
 
 /** Raises the alarms. */
-export const watchOffice = Effect.gen(function*() {
+export const watchOffice = Effect.fnUntraced(function*(parameters: Timelock) {
   const alarms = yield* Alarms
   const l1 = yield* L1
   const systems = [...yield* allSystems, ...yield* SpareSystems]
@@ -70,5 +84,5 @@ export const watchOffice = Effect.gen(function*() {
     yield* alarms.observe("successor", { _tag: "SuccessorNamed", contract, dueAt, takesProofs })
   })
 
-  return yield* followOffice(look)
+  return yield* followOffice(parameters, look)
 })
