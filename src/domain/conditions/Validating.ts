@@ -140,6 +140,7 @@ export const validatingConditions = {
   SurchargeUnknown: kind({
     severity: "blocking",
     after: "5 seconds",
+    expires: "2 minutes",
     meaning: "The rollup's terms have a schedule, and a validator's node does not count the costly work of a block. " +
       "The validator makes no batch, because it would have to guess the prover gas.",
     facts: { ...facts, batch: Schema.Int },
@@ -165,6 +166,7 @@ export const validatingConditions = {
   L1FinalityStalled: kind({
     severity: "blocking",
     after: "1 minute",
+    expires: "2 minutes",
     meaning: "L1 has finalized nothing for 20 to 30 minutes by default, as a validator's provider tells it. " +
       "A batch's price needs a finalized block, so the validator makes no batch.",
     facts: { age: Schema.Finite },

@@ -15,7 +15,7 @@ import { inSeconds, type Restart } from "../../domain/source/SourceChain.ts"
 import { differences, restartedAt } from "../../domain/source/Standing.ts"
 import { firstDifference, rulesAt } from "../../domain/source/Terms.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
-import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
+import { type Observation, observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { Finality, notFinal } from "../sources/Finality.ts"
 import { metered } from "../sources/Metered.ts"
@@ -61,10 +61,19 @@ const verifiersOn = "no verifier is switched off, so L1 can revert the restart's
 const pauseAfterFault = Duration.seconds(2)
 
 /** Each condition has a source of its own, because each ends with another success. */
-const see = (condition: Condition): Effect.Effect<void> => {
+const see = (condition: Condition, observation?: Observation): Effect.Effect<void> => {
   // The next attempt at a node that is down may take minutes, and the alarm must not wait for it.
-  return observeIfWatched(`batches: ${condition._tag}`, condition, { isSample: condition._tag !== "SourceDown" })
+  const isSample = condition._tag !== "SourceDown"
+  return observeIfWatched(`batches: ${condition._tag}`, condition, { isSample, ...observation })
 }
+
+/**
+ * For a condition that each attempt reports again. Its alarm ends once an earlier fault keeps the attempts from
+ * reaching it. A late request gets four times as long, so the report outlasts such an attempt.
+ *
+ * @param took the milliseconds of the failed attempt
+ */
+const untilNextAttempt = (took: number): Observation => ({ expires: Duration.max(Duration.minutes(2), Duration.millis(5 * took)) })
 
 const isOver = (...codes: ReadonlyArray<ConditionCode>): Effect.Effect<void> =>
   Effect.forEach(codes, (code) => observeIfWatched(`batches: ${code}`, undefined), { discard: true })
@@ -92,7 +101,8 @@ export class BatchMaker {
       const facts = yield* this.#facts()
       const { state, step } = Making.nextStep(this.#state, facts)
       this.#state = state
-      yield* Effect.catch(this.#take(step, facts), (fault) => this.#recover(fault))
+      const began = yield* uptime
+      yield* Effect.catch(this.#take(step, facts), (fault) => this.#recover(fault, began))
     }
   })
 
@@ -362,7 +372,7 @@ export class BatchMaker {
   /** The node is sound. If a checkpoint has fixed the stored batch again, that keeps the earlier terms. */
   readonly #waitToCutAnew = Effect.fnUntraced(function*(this: BatchMaker, batch: number, facts: Making.Facts): Doing {
     if (batch <= facts.fixed.header.number) this.#goOnFromNewest()
-    yield* facts.isRevertFinal ? isOver("RevertNotFinal") : see({ _tag: "RevertNotFinal", batch })
+    yield* facts.isRevertFinal ? isOver("RevertNotFinal") : see({ _tag: "RevertNotFinal", batch }, untilNextAttempt(0))
     yield* Effect.sleep(pauseAfterFault)
   })
 
@@ -384,8 +394,9 @@ export class BatchMaker {
     return Effect.all([ended, isOver("L1FinalityStalled", "SurchargeUnknown"), caughtUp], { discard: true })
   }
 
-  readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault): Doing<void, StoreFault> {
+  readonly #recover = Effect.fnUntraced(function*(this: BatchMaker, fault: Fault, began: number): Doing<void, StoreFault> {
     const { copyFromPeers, follower, store } = this.#parts
+    const repeated = untilNextAttempt((yield* uptime) - began)
     const code = fault._tag === "SourceFault" ? fault.code : undefined
     const disagrees = code === "SourceForked" || code === "SourceBehind" || code === "SourceRestarted"
     this.#state = disagrees ? Making.outOfStep(this.#state) : Making.afterFault(this.#state)
@@ -398,9 +409,12 @@ export class BatchMaker {
 
     if (fault._tag === "L1Unavailable" && fault.finalizedAge !== undefined) {
       yield* isOver("StepFailing")
-      yield* see({ _tag: "L1FinalityStalled", age: fault.finalizedAge })
+      yield* see({ _tag: "L1FinalityStalled", age: fault.finalizedAge }, repeated)
     } else if (fault._tag !== "SourceFault") {
-      yield* see({ _tag: "StepFailing", step: makingBatches, failure: describeError(fault), stops: true })
+      yield* see({ _tag: "StepFailing", step: makingBatches, failure: describeError(fault), stops: true }, repeated)
+    } else if (isOfSurcharge) {
+      const batch = Making.parentNumber(this.#state.work) + 1
+      yield* see({ _tag: "SurchargeUnknown", reason: fault.reason, batch }, repeated)
     } else if (fault.code === "SourceForked") yield* this.#findFork(rollup, fault.reason)
     else yield* this.#report(fault)
 
@@ -413,9 +427,8 @@ export class BatchMaker {
 
   readonly #report = Effect.fnUntraced(function*(
     this: BatchMaker,
-    { code, height, isOfSurcharge, reason }: SourceFault
+    { code, height, reason }: SourceFault
   ): Doing<void, StoreFault> {
-    if (isOfSurcharge) return yield* see({ _tag: "SurchargeUnknown", reason, batch: Making.parentNumber(this.#state.work) + 1 })
     const facts = yield* this.#facts()
     const restart = height !== undefined && { next: Making.nextOnL1(facts), height }
     yield* see({ _tag: code, reason, ...restart })

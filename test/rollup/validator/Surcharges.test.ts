@@ -134,6 +134,14 @@ for (const [what, fault] of Object.entries(faults)) {
   }, { schedule })
 }
 
+test("SurchargeUnknown lasts while the node does not count, and ends once another fault hides it", function*(world, validator) {
+  yield* world.after(5, { final: 2 })
+  yield* world.after(130, { final: 6, countsFrom: 100 })
+  assert.include(yield* validator.codes(), "SurchargeUnknown")
+  yield* world.after(130, { countsFrom: 0, isDown: true })
+  assert.notInclude(yield* validator.codes(), "SurchargeUnknown")
+}, { schedule })
+
 test("beside a pruned node, it copies the old batches from another validator, and counts the new ones", function*(world, ...all) {
   all[3].node.countsFrom = 5
   yield* world.after(5, { final: 6 })

@@ -76,6 +76,22 @@ test("while L1 does not finalize, the validator and the watcher name that cause,
   assert.deepStrictEqual([yield* validator.codes(), (yield* validator.offer).newest], [[], 8])
 })
 
+test("L1FinalityStalled ends with its cause, although another fault then stops the batches", function*(world, validator) {
+  const { rollup } = world.join
+  world.join.rollup = { ...rollup, parameters: { ...rollup.parameters, signalEpoch: 60 } }
+  world.finalizesUpTo = 0
+  yield* validator.start()
+  yield* wait(80)
+  yield* world.after(120, { final: 8 })
+  assert.deepStrictEqual(yield* validator.codes(), ["L1FinalityStalled"])
+
+  yield* world.after(10, { isDown: true })
+  world.finalizesUpTo = Infinity
+  yield* wait(120)
+  assert.notInclude(yield* validator.codes(), "L1FinalityStalled")
+  assert.include(yield* validator.codes(), "SourceDown")
+})
+
 test("a quiet chain whose finality is a depth is idle, although its head is ahead", function*(world, validator) {
   yield* world.after(20, { final: 2, head: 14 })
   yield* world.post(2)
