@@ -138,7 +138,8 @@ export class Machines {
     if (buys) yield* order(kind, header && chargeFor(plan, header.number))
     if (header?.number > this.#records.settled) this.#records.paidFor.set(header.hash, header)
     if (buys && header) this.#records.bought.add(header.hash)
-    const proof = yield* proving
+    if (header) this.#records.abandoned.delete(header.hash)
+    const proof = yield* Effect.onError(proving, () => Effect.sync(() => header && this.#records.abandoned.add(header.hash)))
     if (header) this.#records.finished.add(header.hash)
     return proof
   })

@@ -27,6 +27,8 @@ export class Records {
   /** The hashes of the blocks whose proofs it has paid for, and of those that it has finished, valid or not. */
   readonly bought = new Set<string>()
   readonly finished = new Set<string>()
+  /** The hashes of the blocks whose last order ended without a proof, as by a crash. */
+  readonly abandoned = new Set<string>()
   /** The headers of the unsettled blocks that it has begun to prove or has ordered, by their hashes. */
   readonly paidFor = new Map()
   /** The highest tip that L1 has had. Proofs up to it are for redundancy turns. */

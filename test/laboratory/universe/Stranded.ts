@@ -11,15 +11,21 @@ const blocksAfter = (number: number) =>
 
 const boughtOf = ({ records }: Node, blocks): number => blocks.filter((hash) => records.bought.has(hash)).length
 
+/** OC-8 limits the proofs that wait and the orders that run. An abandoned order is neither, so the node may replace it. */
+const heldOf = (node: Node, blocks): number => {
+  const { abandoned, finished } = node.records
+  return boughtOf(node, blocks.filter((hash) => finished.has(hash) || !abandoned.has(hash)))
+}
+
 /** @param tip the highest that L1 has had, because a node cannot foresee a reorganisation */
 export const boughtTooFar = Effect.fnUntraced(function*({ plan }: Run, nodes: ReadonlyArray<Node>, node: Node, tip: number) {
   const waiting = yield* blocksAfter(tip)
   const gap = waiting.findIndex((hash) => !nodes.some(({ records }) => records.finished.has(hash)))
   // Each worker may have one proof ready, and one on order.
   const slack = 2 * plan.provers[node.prover].workers * node.hosts.length
-  const behindGap = gap < 0 ? 0 : boughtOf(node, waiting.slice(gap + 1))
+  const behindGap = gap < 0 ? 0 : heldOf(node, waiting.slice(gap + 1))
   if (behindGap > plan.blocksPerUpdate + slack) return `it has bought ${behindGap} blocks behind block ${tip + 1 + gap}, which has no proof`
-  const unsettled = boughtOf(node, waiting)
+  const unsettled = heldOf(node, waiting)
   return unsettled > 2 * defaultModelProofs.maxLeaves + slack ? `it has bought ${unsettled} blocks beyond the tip` : undefined
 })
 
