@@ -46,7 +46,8 @@ const rounded = (value: number) => Number(value.toPrecision(4))
 const inItsOwnProcess = <Start extends keyof Starts>(start: Start) => async (options: Parameters<Starts[Start]>[0]): Promise<Found<Start>> => {
   const child = fileURLToPath(new URL("growth/child.ts", import.meta.url))
   const { stdout } = await promisify(execFile)(process.execPath, [child, start, JSON.stringify(options)])
-  return JSON.parse(stdout) as Found<Start>
+  // The node may log before that line.
+  return JSON.parse(stdout.split("\n").at(-1)!) as Found<Start>
 }
 
 /**

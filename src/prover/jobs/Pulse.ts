@@ -58,7 +58,7 @@ export const makePulse = Effect.fnUntraced(function*(
         offset = databaseTime - now
         return at >= steppedAt + expiry && (!shared || (at <= now + 2 * heartbeat && at >= inTouchSince + expiry))
       })
-    const next = yield* beatDuring(yield* Effect.forkChild(sweep(database, mayExpire), { startImmediately: true }))
+    const next = yield* beatDuring(yield* Effect.forkChild(sweep(database, mayExpire, shared), { startImmediately: true }))
     const untrusted = Math.max(steppedAt, shared ? inTouchSince : steppedAt) + expiry - now
     const beatIn = yield* untilBeat
     yield* Effect.sleep(Math.min(beatIn, Math.max(next ?? beatIn, untrusted, 1)))

@@ -105,10 +105,12 @@ const warnOfDeath = ({ name }: SessionName): Effect.Effect<void> =>
  *
  * @param mayExpire is asked again after the query. If the query had to wait for the server, or the process was frozen, all hosts seem to be
  * silent.
+ * @param isShared whether other processes use the database. If not, a silent host is this node's own, from before a crash.
  */
 export const sweep = (
   database: Database["Service"],
-  mayExpire: (databaseTime: number) => Effect.Effect<boolean>
+  mayExpire: (databaseTime: number) => Effect.Effect<boolean>,
+  isShared: boolean = true
 ): Effect.Effect<number | undefined> =>
   database.commit(Effect.gen(function*() {
     const { now, sql } = database
@@ -125,7 +127,7 @@ export const sweep = (
     const [next] = yield* sql<{ left: number | null }>`SELECT CAST(min(seen_at + expiry) - ${yield* now} AS float8) AS "left" FROM job_hosts`
     return { result: { dead, left: next?.left ?? undefined }, news: told }
   })).pipe(
-    Effect.flatMap(({ dead, left }) => Effect.as(Effect.forEach(dead, warnOfDeath), left)),
+    Effect.flatMap(({ dead, left }) => Effect.as(Effect.forEach(isShared ? dead : [], warnOfDeath), left)),
     Effect.catchTag("OutOfTouch", () => Effect.succeed(undefined)),
     Effect.orDie
   )

@@ -1,7 +1,11 @@
 /** Who takes silent hosts for dead, and when not. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Logger, Option, Ref } from "effect"
+import { Context, Effect, Layer, Logger, Option, Ref } from "effect"
 import { TestClock } from "effect/testing"
+import * as ModelProofs from "../../../src/laboratory/ModelProofs.ts"
+import { Jobs } from "../../../src/prover/jobs/Jobs.ts"
+import { makeJobsTables } from "../../../src/prover/jobs/JobsTables.ts"
+import { openTables } from "../../../src/prover/node/EmbeddedStore.ts"
 import { hostViews, register, sweep, unregister } from "../../../src/prover/jobs/Sessions.ts"
 import * as SqlJobs from "../../../src/prover/jobs/SqlJobs.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
@@ -9,7 +13,8 @@ import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
 import { can, openJobs, outputCheck } from "./conformance.ts"
 
-const world = Layer.provideMerge(SqlJobs.layer, Layer.merge(SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(":memory:"))), outputCheck))
+const sqlite = Layer.provide(SqliteDatabase.layer, layerSqlite(":memory:"))
+const world = Layer.provideMerge(SqlJobs.layer, Layer.merge(sqlite, outputCheck))
 
 describe("ND-3: silence of hosts", () => {
   it.effect("a sweep that outlives its own lease declares no host dead; the next one does", () =>
@@ -42,6 +47,20 @@ describe("ND-3: silence of hosts", () => {
       assert.lengthOf(lines, 1)
       assert.match(lines[0], /^Warn the host rig-7 .* dead/)
     }).pipe(Effect.provide(world)))
+
+  it.effect.each(["node", "former name"])("a node that was killed an hour ago gets no warning about its own host: %s", (name) =>
+    Effect.gen(function*() {
+      const database = yield* Database
+      yield* makeJobsTables
+      yield* register(database, { can, draining: false, expiry: 180_000, name, session: "killed" })
+      yield* TestClock.adjust("1 hour")
+      const lines = []
+      const logger = Logger.layer([Logger.make(({ message }) => lines.push(message))])
+      const jobs = Context.get(yield* Effect.provide(openTables, Layer.merge(logger, ModelProofs.layer())), Jobs)
+      yield* jobs.host({ name: "node", can })
+      yield* TestClock.adjust("10 minutes")
+      assert.deepStrictEqual([lines, (yield* hostViews(database)).map(({ view }) => view.name)], [[], ["node"]])
+    }).pipe(Effect.scoped, Effect.provide(sqlite)))
 
   it.effect("a host's heartbeats go on while its sweep waits", () =>
     Effect.gen(function*() {
