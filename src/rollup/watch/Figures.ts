@@ -4,6 +4,7 @@
 import { ether, gwei, shortAmount } from "../../domain/AmountText.ts"
 import { heightText, type Unit, unitFor } from "../../domain/BatchWords.ts"
 import { countOf } from "../../domain/CountText.ts"
+import { shareText } from "../../domain/ShareText.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { ProverRecord, Runway, Status, Summary } from "./Status.ts"
 
@@ -100,12 +101,22 @@ const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, r
   ]
 }
 
+const redundancyFigure = (summary: Summary): Figure => {
+  const { lastProofAt, proven, share, updates } = summary.redundancy
+  const name = "redundant proofs"
+  const newest = lastProofAt === null ? "" : `; the newest came ${ago(summary, lastProofAt)}`
+  const window = windowText(summary)
+  if (share === null || window === undefined) return { name, value: unknown, note: `L1 shows no recent update${newest}` }
+  return { name, value: shareText(share), note: `for ${proven} of ${countOf(updates, "update")} in ${window}${newest}` }
+}
+
 export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => {
   const { termsChangeAt } = summary.progress
   const terms = { name: "new terms", value: `from batch ${termsChangeAt}`, note: "`lignum terms` shows them" }
   return [
     waitFigure(summary),
     ...deadlineFigures(summary),
+    redundancyFigure(summary),
     ...termsChangeAt === null ? [] : [terms]
   ]
 }

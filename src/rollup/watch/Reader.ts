@@ -19,6 +19,7 @@ import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { only } from "./Activity.ts"
 import { advanceWindow, emptyWindow, type EventWindow } from "./EventWindow.ts"
 import { type PayerEvidence, possiblePayers, presentPayer } from "./Payer.ts"
+import { lastRedundantProofAt } from "./Redundancy.ts"
 import { SuccessorWatch } from "./SuccessorWatch.ts"
 import { millis, readWatchedState, type WatchedState } from "./WatchedState.ts"
 import type { GasSample, Reading } from "./Summary.ts"
@@ -85,6 +86,7 @@ export class Reader {
       validatorKeys: yield* this.#validatorsAt(standing, head),
       events: this.#window.events,
       eventsUntil: this.#logReads.areFailing ? last?.eventsUntil ?? 0 : l1.time,
+      lastRedundantProofAt: lastRedundantProofAt(this.#window.events, last?.lastRedundantProofAt),
       account: yield* ask("eth_getBalance", () => this.#readAccount()),
       samples: this.#registrations
     }

@@ -94,6 +94,16 @@ export interface Progress {
   readonly termsChangeAt: number | null
 }
 
+/** How many of the window's updates a second prover has proven again (RW-4). */
+export interface Redundancy {
+  readonly updates: number
+  readonly proven: number
+  /** From 0 to 1. The newest updates count as unproven, although their proofs may still come. */
+  readonly share: number | null
+  /** The newest redundant proof that this program has seen, also from before the window. */
+  readonly lastProofAt: number | null
+}
+
 export interface Summary {
   /** All times of the summary are by L1's clock, which shows `time`. */
   readonly l1: { readonly block: number; readonly time: number; readonly baseFeeWei: bigint }
@@ -101,6 +111,7 @@ export interface Summary {
   readonly window: { readonly from: number; readonly to: number } | null
   readonly settling: Settling
   readonly progress: Progress
+  readonly redundancy: Redundancy
   /** The most blocks that waited, in equal parts of the window. */
   readonly backlog: ReadonlyArray<number>
   readonly registeredProvers: number

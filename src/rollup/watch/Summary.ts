@@ -18,6 +18,7 @@ import { bookedRunsIn } from "./BookedRuns.ts"
 import { growthOf } from "./Growth.ts"
 import type { Payer } from "./Payer.ts"
 import { progressOf, type Told } from "./Progress.ts"
+import { redundancyIn } from "./Redundancy.ts"
 import type { WatchedState } from "./WatchedState.ts"
 import type { Deadlines, Runway, Settling, Summary } from "./Status.ts"
 
@@ -36,6 +37,8 @@ export interface Reading {
   /** The window's events, which are complete up to the L1 time `eventsUntil`. */
   readonly events: Events
   readonly eventsUntil: number
+  /** It may be older than the window. */
+  readonly lastRedundantProofAt?: number | null
   readonly account: Payer | null
   /** To the named successor. */
   readonly objections?: Objections | undefined
@@ -188,6 +191,7 @@ export const summarize = (reading: Reading, config: RollupConfig, told: Told): S
     window,
     settling,
     progress: progressOf(reading, settling, told),
+    redundancy: redundancyIn(events, reading.lastRedundantProofAt),
     backlog: backlogIn(events, standing, window),
     registeredProvers: standing.proverCount,
     provers: proversIn(events, standing),

@@ -64,6 +64,14 @@ export const watchFamilies: Families<Status> = {
     "Length of the window that shares and estimates are from.",
     ({ window }) => window && seconds(window.to - window.from)
   ),
+  lignum_rollup_redundant_share_ratio: ofRollup(
+    "Part of the window's updates that have a redundant proof.",
+    ({ redundancy }) => redundancy.share
+  ),
+  lignum_rollup_redundant_proof_age_seconds: ofRollup(
+    "Age of the newest redundant proof that the program has seen.",
+    ({ l1, redundancy: { lastProofAt } }) => lastProofAt === null ? null : seconds(l1.time - lastProofAt)
+  ),
   lignum_registered_provers: ofRollup("Provers that are registered on L1.", (rollup) => rollup.registeredProvers),
   lignum_rollup_absent_leaders: ofRollup("Provers that leave their runs to others.", (rollup) => rollup.absentLeaders.length),
   lignum_rollup_prover_share_ratio: byProver("A prover's part of the paid blocks in the window.", ({ share }) => share),

@@ -16,7 +16,14 @@ import { watchFamilies } from "./WatchMetrics.ts"
 
 export const watchPage: Page = {
   folder: new URL(".", import.meta.url),
-  shared: ["rollup/watch/Status.ts", "rollup/watch/Figures.ts", "domain/SpanText.ts", "domain/BatchWords.ts"]
+  shared: [
+    "rollup/watch/Status.ts",
+    "rollup/watch/Figures.ts",
+    "domain/BatchWords.ts",
+    "domain/CountText.ts",
+    "domain/ShareText.ts",
+    "domain/SpanText.ts"
+  ]
 }
 
 const nameCures = {

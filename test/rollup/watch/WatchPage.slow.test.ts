@@ -53,13 +53,14 @@ it("does not pass off the wait since a checkpoint as the time since the last upd
   await says("All is well")
   expect(await page.locator(".summary").innerText()).toContain("(5 h ago)")
   expect(await page.locator(".clock b").innerText()).toBe("L1 has waited 4 s for the next update.")
+  expect(await page.locator(".panel", { hasText: "Redundant proofs" }).innerText()).toMatch(/0 %\s+for 0 of 1 update/i)
 })
 
 it("says what is unknown, when L1 is gone, and when its program is", async () => {
   let status = statusOf({ shown: [] })
   const { page, says, stop } = await open(() => status)
   await says("All is well")
-  expect(await page.locator(".figure", { hasText: "Unknown" }).count()).toBe(4)
+  expect(await page.locator(".figure", { hasText: "Unknown" }).count()).toBe(5)
   status = statusOf({}, true)
   await says("L1 cannot be read")
   expect(await page.locator(".summary").innerText()).toContain("unknown")
