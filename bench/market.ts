@@ -17,6 +17,7 @@ import { ledParts } from "./market/led.ts"
 import { outlook } from "./market/outlook.ts"
 import type { Part } from "./market/Part.ts"
 import { price } from "./market/price.ts"
+import { redundancy } from "./market/redundancy.ts"
 import { relay, sharing } from "./market/sharing.ts"
 import { usualSetting } from "./market/usual.ts"
 import { BadInput, type Bar, type Bench } from "./Report.ts"
@@ -37,6 +38,7 @@ const parts: Readonly<Record<string, Part>> = {
   "kzg-batch": kzgBatch,
   "batch-cap": batchCap,
   combined,
+  redundancy,
   outlook,
   sharing,
   relay,
@@ -52,6 +54,7 @@ const runOnce: ReadonlyArray<string> = [
   "held-run-nodes",
   "kzg-batch",
   "batch-cap",
+  "redundancy",
   "one-provider",
   "outlook",
   "led-chance",

@@ -33,7 +33,9 @@ export const guessedGasOf = (system: ProofSystemId): CallGas => ({ ...callGasOf(
 export const updateGas = (gas: CallGas, blocks: number, endsAtCheckpoint: boolean): bigint =>
   gas.update + gas.block * BigInt(blocks) + (endsAtCheckpoint ? 0n : gas.ancestry)
 
-export const redundantGas = (gas: CallGas, blocks: number): bigint => gas.redundant + gas.block * BigInt(blocks)
+export const redundantGas = (gas: Pick<CallGas, "block" | "redundant">, blocks: number): bigint => {
+  return gas.redundant + gas.block * BigInt(blocks)
+}
 
 /** A redundant proof whose gas L1 has told. */
 export interface WeighedProof {

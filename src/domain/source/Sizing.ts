@@ -78,7 +78,8 @@ export interface Forecast {
   readonly wait: number
   /** The same for a block of a small update, before or after a pause. That update waits for the full refund (RW-11). */
   readonly pauseWait: number
-  /** Of all provers together. */
+  /** Of all provers together: those that the wait needs, and those that can also prove every batch a second time. */
+  readonly latencyWorkers: number
   readonly workers: number
   readonly updatesADay: number
   /** For checkpoints, payments and updates. */
@@ -98,7 +99,7 @@ const handOverTime = 12_000
 /** Workers that are always busy never catch up after a delay. */
 export const workerLoad = 0.9
 
-/** While gas is cheap, provers make each proof again, for the redundancy share (RW-4). */
+/** A price pays for as many workers again as the first proofs need. They catch up, and make redundant proofs (RW-4). */
 export const proofsOfEach = 2
 
 /** The part of the wanted wait that is planned. The rest is for slow proofs and missed slots. */
@@ -150,6 +151,7 @@ const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes,
     delay,
     wait,
     pauseWait: Math.max(wait, pauseWait),
+    latencyWorkers: Math.max(Math.ceil(work / workerLoad), 1),
     workers: Math.max(Math.ceil(proofsOfEach * work / workerLoad), 1),
     updatesADay,
     gasADay: updatesADay * updateGas + day / batch.time * (Number(gas.block) + checkpointGas / checkpointInterval)

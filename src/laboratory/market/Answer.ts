@@ -8,6 +8,7 @@ import { type LiveLimit, liveUpTo, paysUpTo, usualMarket } from "../../domain/fe
 import type { SizingReview } from "../../rollup/config/SizingReview.ts"
 import { sharingWarnings } from "../../rollup/deploy/MarketSummary.ts"
 import { forecastRollup, type RollupForecast } from "../../rollup/forecast/Forecast.ts"
+import type { Provers } from "../../rollup/forecast/Redundancy.ts"
 import { adviceOn, allowedWait, type Change, hourlyFees, isLate, losesMoney, meanOf } from "./Advice.ts"
 import type { Outcome, Sample } from "./Books.ts"
 import { limitsIn } from "./Draft.ts"
@@ -105,12 +106,19 @@ const verdictOn = (market: Market, outcome: Outcome): Verdict => ({
   values: valuesOf(market)
 })
 
+/** The forecast has one kind of prover, so the first group stands for all. */
+export const proversOf = ({ groups }: Market): Provers => {
+  const [{ flagPolicy, reservationPrice }] = groups
+  const count = groups.reduce((sum, { accounts }) => sum + accounts.length, 0)
+  return { count, costPerGas: flagPolicy(0)?.costPerGas ?? reservationPrice(0) }
+}
+
 const forecastFor = Effect.fnUntraced(function*({ draft }: OwnSetting, market: Market): Effect.fn.Return<Answer["forecast"]> {
   const { terms, workload } = market
   const gasPrice = usualMarket(meanOf(hourlyFees(market)), market.tips?.suggested)
   const account = yield* limitsIn(draft)
-  const l1 = { gasPrice, fork: market.gas.fork, isForkAssumed: true }
-  const forecast = forecastRollup({ ...l1, terms, account, hasSource: workload !== undefined, workload, mindsGas: true })
+  const assumed = { gasPrice, gas: market.gas, fork: market.gas.fork, isForkAssumed: true, provers: proversOf(market) }
+  const forecast = forecastRollup({ ...assumed, terms, account, hasSource: workload !== undefined, workload, mindsGas: true })
   return Struct.omit(forecast, ["sizing"])
 })
 

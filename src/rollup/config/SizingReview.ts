@@ -90,7 +90,8 @@ const factsOf = ({ traffic }: Workload, sizes: Sizes, usual: Forecast, busy: For
     ["L1 gas a day", gasText(usual.gasADay), `for ${rhythm}`],
     ["settlement latency", waitText(usual), `and ${waitText(busy)} at twice the traffic`],
     ["around a pause", waitText({ ...usual, wait: usual.pauseWait }), "because a small update waits for its full refund"],
-    ["workers", count(usual.workers), `of all provers together, and ${count(busy.workers)} at twice the traffic`]
+    ["workers", count(usual.workers), `of all provers together, and ${count(busy.workers)} at twice the traffic`],
+    ["  for the latency", count(usual.latencyWorkers), "prove each batch once"]
   ]
 }
 

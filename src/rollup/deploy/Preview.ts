@@ -10,6 +10,7 @@ import { isDevelopmentChain, isPublicTestnet } from "../../domain/DevelopmentCha
 import { ether, gwei, roughEther } from "../../domain/Ether.ts"
 import { toAddress } from "../../domain/Hash.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
+import { statedOrExpectedGas } from "../../domain/fees/ReceiptGas.ts"
 import type { TermChanges } from "../../domain/source/Terms.ts"
 import { draftWarnings } from "../config/Incentives.ts"
 import { likelyMistakes } from "../config/Mistakes.ts"
@@ -91,6 +92,7 @@ const forecastOf = (rollup: Deployable, changes: TermChanges, l1: PresentGas): R
     hasSource: file.source !== undefined,
     schedule: file.source?.schedule,
     workload: sourceWorkload(file, systems[0], speed, l1.fork),
+    gas: statedOrExpectedGas(systems[0], file.market, l1.fork),
     ...l1,
     mindsGas: !isDevelopmentChain(options.chainId)
   }

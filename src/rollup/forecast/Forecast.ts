@@ -5,9 +5,11 @@
 import { Duration } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
 import { type L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
 import { patienceFor } from "../../domain/fees/MarketSizing.ts"
+import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
 import { forecast, type Workload } from "../../domain/source/Sizing.ts"
@@ -21,6 +23,7 @@ import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
 import { sizesOf, wishesOf } from "../config/Workload.ts"
 import { costFacts } from "./CostFacts.ts"
 import { limitFacts, limitsOn, limitWarnings } from "./DailyLimits.ts"
+import { forecastRedundancy, type Provers } from "./Redundancy.ts"
 import { absenceFacts } from "./Sharing.ts"
 import { reviewWorstCase } from "./WorstFacts.ts"
 
@@ -34,6 +37,9 @@ export interface Plan {
   readonly firstBlockGas?: number
   /** Undefined unless the traffic of a source is known. The forecast then counts half-full blocks. */
   readonly workload: Workload | undefined
+  /** The gas of calls, if there is no `workload`. Default: that of Groth16. */
+  readonly gas?: ReceiptGas
+  readonly provers?: Provers
   readonly gasPrice: GasMarket
   /** Default: the newest fork, as an assumption. */
   readonly fork?: L1Fork
@@ -45,6 +51,8 @@ export interface Plan {
 export interface RollupForecast {
   readonly cost: DailyCost
   readonly sizing: SizingReview | undefined
+  /** The part of all updates that get a redundant proof, from 0 to 1. */
+  readonly redundantShare: number
   readonly facts: ReadonlyArray<Fact>
   /** Name the daily limits that the cost exceeds, and batches that no time limit bears. Those of the sizes are in `sizing`. */
   readonly warnings: ReadonlyArray<string>
@@ -87,13 +95,23 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
   const limits = limitsOn({ ...account, ...terms.price })
   const assumed = { costTerms: costTermsOf(plan), ceiling: terms.price.ceiling, gasPrice, load: loadOf(plan), isMeasured: sizing !== undefined }
   const costs = costFacts({ ...assumed, cost, hasSource, inSpike, isForkAssumed: plan.isForkAssumed ?? true })
-  const waits = [...sizing?.facts ?? [], ...absenceFacts(terms.parameters, sizing?.usual.wait)]
   const { firstBlockGas = terms.blockGas, schedule } = plan
   const worst = workload && reviewWorstCase(workload, { blockGas: terms.blockGas, firstBlockGas, schedule })
+  const redundancy = forecastRedundancy({
+    parameters: terms.parameters,
+    load: assumed.load,
+    cost,
+    gas: workload?.gas ?? plan.gas ?? callGasOf("groth16"),
+    gasPrice,
+    work: workload && sizing && { workload, usual: sizing.usual },
+    provers: plan.provers
+  })
+  const pace = [...sizing?.facts ?? [], ...redundancy.facts, ...absenceFacts(terms.parameters, sizing?.usual.wait)]
   return {
     cost,
     sizing,
-    facts: [...waits, ...worst?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike)],
+    redundantShare: redundancy.share,
+    facts: [...pace, ...worst?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike)],
     warnings: [...limitWarnings(limits, cost), ...worst?.warnings ?? []]
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Derives the price of prover gas from what a worker costs.
  *
- * The cost of one proof would be too little: provers also make redundant proofs, keep workers in reserve, and do not
+ * The cost of one proof would be too little: provers keep spare workers for backlogs and redundant proofs, and do not
  * get the reserve's share of the fees. So the price pays for all the workers that the forecast counts.
  *
  * Example: a worker costs 0.001 ETH an hour, and proves 5 billion gas in that time. One proof then costs 0.0002 gwei

@@ -30,6 +30,29 @@ const busyPlan = (floor, gas = 45e6) => {
 
 const textOf = (plan) => forecastRollup(plan).facts.map((fact) => fact.join(" ")).join("\n")
 
+describe("redundant proofs", () => {
+  const withParameters = (plan, change) => ({ ...plan, terms: { ...plan.terms, parameters: { ...plan.terms.parameters, ...change } } })
+
+  it("have a share at the present price of gas, and workers of their own", async () => {
+    const plan = await busyPlan("0.0005 gwei")
+    expect(textOf(plan)).toMatch(/workers 36 .*\n  for the latency 18 .*\n  for redundancy 3 .*\nredundant proofs 33 % .* 1 gwei/)
+    const dear = { ...plan, gasPrice: { baseFee: 100n * gwei, priorityFee: 0n } }
+    expect(forecastRollup(dear).redundantShare).toBeLessThan(forecastRollup(plan).redundantShare / 10)
+  })
+
+  it("need a second prover, and time for every block if they must use another proof system", async () => {
+    const plan = await busyPlan("0.0005 gwei")
+    const without = [{ ...plan, provers: { count: 1, costPerGas: 0n } }, withParameters(plan, { crossSystemRedundancy: true })]
+    expect(without.map((each) => forecastRollup(each).redundantShare)).toEqual([0, 0])
+  })
+
+  it("are forecast for a rollup with its own sequencer, too", async () => {
+    const text = textOf(await planOf(sequenced))
+    expect(text).toMatch(/^redundant proofs \d+ % of the updates/m)
+    expect(text).not.toMatch(/workers|NaN/)
+  })
+})
+
 describe("a day's cost", () => {
   it("has the fees of 7,200 half-full blocks, the refunds, and the gas of checkpoints and deposits", async () => {
     const plan = await planOf(sequenced)
