@@ -7,6 +7,7 @@ import type { Address } from "../../domain/Hash.ts"
 import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
 import { rewardVaultAbi } from "./contracts/abi.ts"
 import { L1Unavailable, type EarningsSource } from "./L1.ts"
+import { narrowerThan } from "./LogWidth.ts"
 import { hostsOf, type ProviderUrls, urlsOf } from "./Providers.ts"
 import { ProviderOf } from "./providers/HttpProvider.ts"
 import { Upstream } from "./providers/Upstream.ts"
@@ -45,9 +46,10 @@ const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): Earn
       const blocks = Math.min(to - first + 1, span)
       const filter = { address: vault, topics, fromBlock: numberToHex(first), toBlock: numberToHex(first + blocks - 1) }
       const reply = yield* upstream.send({ method: "eth_getLogs", params: [filter] })
-      if (reply._tag === "Failure" && reply.cause === "size" && blocks > 1) {
-        span = Math.floor(blocks / 2)
-        continue
+      if (reply._tag === "Failure") {
+        // If even one block fails, the width was not the cause.
+        span = narrowerThan(blocks) ?? Infinity
+        if (span < blocks) continue
       }
       for (const { data } of yield* decoded("eth_getLogs", Schema.is(CreditLogs), reply)) sum += BigInt(`0x${data.slice(66)}`)
       first += blocks

@@ -2,16 +2,17 @@
  * Reads the contracts' events over any range of L1 blocks, in requests that the provider accepts.
  *
  * Providers refuse requests with too many blocks or too many logs, and have no common error code for it. So the reader
- * retries. If a request fails again although L1 answers other requests, the range is too wide. The reader halves the
- * range, then widens it by an eighth after each success.
+ * retries. If a request fails again although L1 answers other requests, the range is too wide. The reader narrows the
+ * range (`LogWidth.ts`), then widens it by an eighth after each success.
  */
 import { Duration, Effect, Result } from "effect"
 import type { Condition } from "../../domain/Condition.ts"
 import { Attempts, retryForever } from "../../platform/telemetry/Retry.ts"
 import type { L1, L1Unavailable } from "./L1.ts"
+import { narrowerThan, widths } from "./LogWidth.ts"
 
 /** The most L1 blocks per request. */
-const widest = 2_000
+const [widest] = widths
 
 /** Number of full ranges that must succeed before the reader tries a wider one again after a refusal: initial and highest value. */
 const caution = { first: 4, most: 32 }
@@ -47,9 +48,10 @@ export interface EventReader<A> {
 /** Makes a reader, which remembers the range that the provider accepts. */
 export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
   const attempts = new Attempts({ what: "read the contracts' events", alarm: l1Alarm })
-  let width = widest
+  let width: number = widest
   /** The last accepted width, while a wider one is being tried. */
   let proven: number | undefined
+  let widestAccepted = 0
   let refusals = 0
   let accepted = 0
   let acceptedBeforeTrying = 1
@@ -77,9 +79,10 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
     if (++refusals < 2) return
     yield* untilAnswered(l1.latest, "read L1's newest block")
     yield* Effect.sleep(rest)
+    const narrower = narrowerThan(blocks, widestAccepted)
     // A single block is not too wide, so its failure has another cause.
-    if (blocks === 1) return yield* Effect.sleep(Duration.times(rest, Math.min(refusals, 8)))
-    width = Math.floor(blocks / 2)
+    if (narrower === undefined) return yield* Effect.sleep(Duration.times(rest, Math.min(refusals, 8)))
+    width = narrower
     acceptedBeforeTrying = 1
   })
 
@@ -88,6 +91,7 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
       const upTo = Math.min(from + width - 1, last)
       const found = yield* Effect.result(l1.events(from, upTo))
       if (Result.isSuccess(found)) {
+        widestAccepted = Math.max(widestAccepted, upTo - from + 1)
         answered(upTo < last)
         return { events: found.success, upTo }
       }

@@ -7,14 +7,12 @@
 import { Effect, Result } from "effect"
 import type { CheckpointRegistered } from "./Events.ts"
 import type { L1, L1Unavailable } from "./L1.ts"
+import { widths } from "./LogWidth.ts"
 
 /** The events must include those of registered checkpoints. */
 export type LogSource = Pick<L1["Service"], "deployedAt" | "events">
 
 type Found<A> = Effect.Effect<A, L1Unavailable>
-
-/** Ranges of blocks to ask for, until the provider accepts one. */
-export const widths = [2_000, 200, 10, 5, 2] as const
 
 /** How far the genesis checkpoint is looked for: in so many ranges, or blocks. The first contracts have no events. */
 const deployment = { ranges: 12, blocks: 120 }

@@ -2,7 +2,7 @@
  * Reads the logs of recent blocks for a caller that cannot wait, in ranges that the provider accepts.
  * `EventReader.ts` reads forwards and retries for ever, which suits a reader of all events.
  */
-import { widths } from "./LogDepth.ts"
+import { narrowerThan } from "./LogWidth.ts"
 
 export interface LogRange {
   readonly fromBlock: bigint
@@ -30,7 +30,7 @@ export const newestLogs = async <Log>(
       found = (await logsIn({ fromBlock: toBlock - BigInt(blocks - 1), toBlock })).concat(found)
       toBlock -= BigInt(blocks)
     } catch (error) {
-      width = widths.find((narrower) => narrower < blocks) ?? 0
+      width = narrowerThan(blocks) ?? 0
       if (width === 0) throw error
     }
     if (sample !== undefined && found.length > 0) break

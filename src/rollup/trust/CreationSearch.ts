@@ -9,10 +9,11 @@ import { Array } from "effect"
 import { getContractAddress, type Hex, type PublicClient } from "viem"
 import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
+import { newestLogs } from "../../chains/l1/NewestLogs.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import type { Created } from "../decisions/Proposal.ts"
 
-/** The most blocks that are read for one hint. */
+/** The most blocks, or ranges of logs, that are read for one hint. */
 export const searched = 1_000
 
 export interface FoundCreation {
@@ -127,14 +128,9 @@ export class CreationSearch {
     rollup: Pick<Deployment, "block" | "registry">,
     successor: Address
   ): Promise<number | undefined> {
-    const [first] = await this.#client.getContractEvents({
-      address: rollup.registry,
-      abi: checkpointRegistryAbi,
-      eventName: "SuccessorNamed",
-      args: { successor },
-      fromBlock: BigInt(rollup.block),
-      toBlock: await this.#client.getBlockNumber()
-    })
+    const naming = { address: rollup.registry, abi: checkpointRegistryAbi, eventName: "SuccessorNamed", args: { successor } } as const
+    const search = { from: BigInt(rollup.block), to: await this.#client.getBlockNumber(), sample: { blocks: Infinity, mostRequests: searched } }
+    const [first] = await newestLogs((range) => this.#client.getContractEvents({ ...naming, ...range }), search)
     return first && Number(first.blockNumber)
   }
 }

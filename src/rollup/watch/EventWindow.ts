@@ -7,7 +7,8 @@
 import { Effect, Result } from "effect"
 import type { L1Event } from "../../chains/l1/Events.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
-import { type LogSource, widths } from "../../chains/l1/LogDepth.ts"
+import type { LogSource } from "../../chains/l1/LogDepth.ts"
+import { narrowerThan, widths } from "../../chains/l1/LogWidth.ts"
 
 /** A day of Ethereum. */
 const windowBlocks = 7_200
@@ -48,7 +49,7 @@ export const advanceWindow = Effect.fnUntraced(function*(
       to -= blocks
       continue
     }
-    width = widths.find((narrower) => narrower < blocks)
+    width = narrowerThan(blocks)
     // A passing fault must not cost the known events, which are dropped if a gap remains.
     const mayPass = known.events.length > 0 && answer.failure.historyMissing !== true
     if (width === undefined && (to === latest || mayPass)) return yield* answer.failure

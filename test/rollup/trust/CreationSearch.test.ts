@@ -1,5 +1,7 @@
 /** The provider is a STAND-IN with 1,000 blocks. The registry appears in block 100. */
+import { getContractAddress, zeroAddress } from "viem"
 import { expect, it } from "vitest"
+import { toAddress } from "../../../src/domain/Hash.ts"
 import { CreationSearch } from "../../../src/rollup/trust/CreationSearch.ts"
 
 const noCode = () => undefined
@@ -26,4 +28,17 @@ it.each([
   ["an address without code shows nothing", { createdIn: Infinity }, false]
 ])("a creation by a factory: %s", async (_, provider, wanted) => {
   expect(await isFromFactory(provider)).toBe(wanted)
+})
+
+it("a successor's naming leads to its creation, although the provider has no states and limits the range of logs", async () => {
+  const successor = toAddress(getContractAddress({ from: zeroAddress, nonce: 0n }))
+  const client = {
+    getBlockNumber: async () => 1_000n,
+    getCode: error,
+    getBlock: async ({ blockNumber }) => ({ transactions: blockNumber === 490n ? [{ from: zeroAddress, to: null, nonce: 0, input: "0x01" }] : [] }),
+    getContractEvents: async ({ fromBlock, toBlock }) => {
+      return toBlock - fromBlock >= 10 ? error() : fromBlock <= 500 && toBlock >= 500 ? [{ blockNumber: 500n }] : []
+    }
+  }
+  expect(await new CreationSearch(client).anywhere({ block: 100, registry: "registry" }, [], successor)).toEqual({ block: 490, data: "0x01" })
 })

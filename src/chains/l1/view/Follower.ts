@@ -7,6 +7,7 @@ import { uptime } from "../../../platform/time/Uptime.ts"
 import { type EventReader, l1Alarm, makeEventReader, untilAnswered } from "../EventReader.ts"
 import type { L1Event } from "../Events.ts"
 import { L1, type L1Block, L1Unavailable } from "../L1.ts"
+import { narrowerThan } from "../LogWidth.ts"
 import { PollPace } from "./PollPace.ts"
 import { blocksOf, type EventBlock, fold, type FoldedBlock, isAmong, merge } from "./RecentBlocks.ts"
 
@@ -286,7 +287,7 @@ class Follower<S> {
       if (from < next) {
         const found = yield* Effect.option(this.#l1.events(from, latest.number))
         if (Option.isSome(found)) return yield* Effect.as(this.#watchOmission(found.value, from), found.value)
-        this.#overlap = { blocks: Math.max(blocks / 2, overlap.fewest), until: latest.number + overlap.retryAfter }
+        this.#overlap = { blocks: Math.max(narrowerThan(blocks) ?? 0, overlap.fewest), until: latest.number + overlap.retryAfter }
       }
       return yield* this.#reader.readAll(next, latest.number)
     })

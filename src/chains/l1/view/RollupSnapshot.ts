@@ -11,6 +11,7 @@ import type { LedgerSource, LedgerUnavailable } from "../../ledger/LedgerSource.
 import type { ContractState } from "./ContractState.ts"
 import { CheckpointsReverted, type L1Event, L1Position, type StateUpdated } from "../Events.ts"
 import type { L1, L1Block, L1Unavailable } from "../L1.ts"
+import { narrowerThan } from "../LogWidth.ts"
 import { askAny } from "../../ledger/Failover.ts"
 import { type CheckpointUnknown, endsWithRevert, findLiveChain, type LiveChain } from "./LiveChain.ts"
 import { kept, type RedundancyTurn, type RollupState, type SeenRevert, type SeenUpdate } from "../RollupState.ts"
@@ -30,8 +31,8 @@ const recentEvents = Effect.fnUntraced(function*(
   { redundancyWindow }: ContractState
 ): Effect.fn.Return<ReadonlyArray<L1Event>> {
   const wanted = Math.min(Math.max(Math.ceil(redundancyWindow / recent.slot), recent.fewest), recent.most)
-  for (let blocks = wanted; blocks >= 4; blocks = Math.floor(blocks / 4)) {
-    const found = yield* Effect.option(events(Math.max(number - blocks, deployedAt), number))
+  for (let blocks: number | undefined = wanted + 1; blocks !== undefined; blocks = narrowerThan(blocks)) {
+    const found = yield* Effect.option(events(Math.max(number - blocks + 1, deployedAt), number))
     if (Option.isSome(found)) return found.value
   }
   return []
