@@ -99,7 +99,7 @@ describe("commands about a prover's money", () => {
     const echoing = await serveProvider((request, response) => response.writeHead(404).end(`Cannot POST ${request.url}`))
     const { code, stderr } = await run("balance", "--l1-url", echoing)
     assert.strictEqual(code, 1)
-    assert.match(stderr, /HTTP status 404\. Run this again later/)
+    assert.match(stderr, /HTTP status 404: Cannot POST \/v3\/…\. Run this again later/)
     assert.strictEqual(await createPublicClient({ transport: http(echoing) }).getChainId().catch(reasonOf), "the provider answers with HTTP status 404")
   })
 

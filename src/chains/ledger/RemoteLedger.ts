@@ -19,6 +19,7 @@ import { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
 import { Parts } from "../../domain/WitnessParts.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
+import { quoteRefusal } from "../../platform/errors/QuotedRefusal.ts"
 import { unlessStalled } from "../../platform/time/Stall.ts"
 import { urlsOf } from "../l1/Providers.ts"
 import { failover } from "./Failover.ts"
@@ -124,7 +125,8 @@ export const request = (client: HttpClient.HttpClient, question: string): Stream
     const bytes = bodyOf(response, Stream.mapError(response.stream, broken))
     if (response.status === 200) return bytes
     const text = yield* Effect.orElseSucceed(collect(bytes), () => "")
-    return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), () => `it answered with status ${response.status}: ${excerpt(text)}`) })
+    const quote = () => quoteRefusal(`it answered with status ${response.status}`, text, response.request.url)
+    return yield* new NoAnswer({ reason: Option.getOrElse(refusalIn(text), quote) })
   }))
 
 /** Fails if a stream sends nothing for some time. */

@@ -1,6 +1,7 @@
 /**
  * Shows URLs without the passwords and API keys in them.
  */
+import { unescape } from "node:querystring"
 
 /** Parses a URL. Returns undefined if it is unclear where the password ends, as when it has a `/` or a `#`. */
 const parse = (text: string): URL | undefined => {
@@ -28,11 +29,21 @@ export const maskDatabaseUrl = (text: string): string => {
   return `${protocol}//${user === "" ? "" : `${user}@`}${host}${pathname}`
 }
 
-/** Removes what may be an API key of a URL from a server's answer, which may repeat the request. */
-export const withoutKeysOf = (url: string, answer: string): string => {
-  const { pathname = "", search = "" } = URL.parse(url) ?? {}
-  return (pathname + search).split(/[/?&=]/).filter((part) => part.length >= 8).reduce((text, key) => text.replaceAll(key, "…"), answer)
+/** What may be a secret in a URL, in each form in which a server gets it. Longer ones come first. */
+const secretsOf = (url: string): ReadonlyArray<string> => {
+  const { password = "", pathname = "", search = "", username = "" } = URL.parse(url) ?? {}
+  const keys = [username, ...(pathname + search).split(/[/?&=]/)].filter((part) => part.length >= 8)
+  const basic = username + password === "" ? "" : Buffer.from(unescape(`${username}:${password}`)).toString("base64")
+  const forms = [...keys, password].flatMap((secret) => [secret, unescape(secret), encodeURIComponent(secret)])
+  return [basic, ...forms].filter((form) => form !== "").toSorted((a, b) => b.length - a.length)
 }
+
+/** A short password is also a part of many words. */
+const asWord = (secret: string): RegExp => new RegExp(`(?<![a-z\\d])${secret.replace(/\W/g, "\\$&")}(?![a-z\\d])`, "g")
+
+/** Removes the password and what may be an API key of a URL from a server's answer, which may repeat the request. */
+export const withoutKeysOf = (url: string, answer: string): string =>
+  secretsOf(url).reduce((text, secret) => text.replaceAll(secret.length < 8 ? asWord(secret) : secret, "…"), answer)
 
 /** For a text that strangers read. Any failure may quote a URL, or a part of one of the program's own. */
 export const withoutSecrets = (text: string, ownUrls: ReadonlyArray<string>): string => {

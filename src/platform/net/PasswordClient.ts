@@ -5,15 +5,15 @@ import { Layer } from "effect"
 import { FetchHttpClient } from "effect/http"
 import { fetchNearby } from "./OwnMachine.ts"
 
-/** Sends a password as a header. `fetch` takes no address with a password, and its error would show it. */
-const fetchWithPassword: typeof fetch = (address, init) => {
-  const url = new URL(address instanceof Request ? address.url : address)
-  const { password, username } = url
-  if (username + password === "") return fetchNearby(url, init)
-  Object.assign(url, { username: "", password: "" })
+/** Moves a URL's password into a header. `fetch` takes no address with a password, and its error would show it. */
+export const passwordInHeader = (address: URL, init?: RequestInit): [URL, RequestInit | undefined] => {
+  const { password, username } = address
+  if (username + password === "") return [address, init]
   const headers = new Headers(init?.headers)
   headers.set("authorization", `Basic ${Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString("base64")}`)
-  return fetchNearby(url, { ...init, headers })
+  return [Object.assign(new URL(address), { username: "", password: "" }), { ...init, headers }]
 }
+
+const fetchWithPassword: typeof fetch = (address, init) => fetchNearby(...passwordInHeader(new URL(address instanceof Request ? address.url : address), init))
 
 export const layer = Layer.provide(FetchHttpClient.layer, Layer.succeed(FetchHttpClient.Fetch, fetchWithPassword))

@@ -9,6 +9,7 @@ import { reasonOf as reasonOfStep } from "../../../src/chains/l1/contracts/Deplo
 import { answerIn, lacksHistory, makeProviders, reasonOf } from "../../../src/chains/l1/Providers.ts"
 import { commandClient, readL1, withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { layerL1 } from "../../../src/chains/l1/view/ViewLayer.ts"
+import { cureOf } from "../../../src/domain/Condition.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 
@@ -24,10 +25,12 @@ const soundProvider = Effect.gen(function*() {
 })
 
 /** A server that answers everything alike. Its URL has a key. */
-const serve = (status: number, type: string, body: (path: string) => string) =>
+const serve = (status: number, type: string, body: (path: string, authorization?: string) => string) =>
   Effect.acquireRelease(
     Effect.callback<ReturnType<typeof createServer>>((resume) => {
-      const server = createServer((request, response) => response.writeHead(status, { "content-type": type }).end(body(request.url!)))
+      const server = createServer((request, response) =>
+        response.writeHead(status, { "content-type": type }).end(body(request.url!, request.headers.authorization))
+      )
       server.listen(0, "127.0.0.1", () => resume(Effect.succeed(server)))
     }),
     (server) => Effect.sync(() => server.close().closeAllConnections())
@@ -44,12 +47,18 @@ const rpcError = (code: number, message: string) => JSON.stringify({ jsonrpc: "2
 const faults: ReadonlyArray<readonly [status: number, type: string, body: (path: string) => string, reason: RegExp]> = [
   [402, json, () => rpcError(402, "Payment Required"), /HTTP status 402, Payment Required/],
   [403, json, (path) => rpcError(-32_600, `no capacity for ${path}`), /HTTP status 403, no capacity for \/v3\/…/],
-  [404, "text/plain", (path) => `Cannot POST ${path}`, /HTTP status 404$/],
+  [404, "text/plain", (path) => `Cannot POST ${path}`, /HTTP status 404: Cannot POST \/v3\/…$/],
+  [403, "text/plain", () => "invalid host specified\n", /HTTP status 403: invalid host specified$/],
+  [403, json, () => `{"message":"Host not authorized."}`, /HTTP status 403: .*Host not authorized/],
+  [401, json, () => "project id required", /HTTP status 401: project id required$/],
+  [502, "text/html", () => "<html><title>502 Bad Gateway</title><body>nginx</body></html>", /HTTP status 502: 502 Bad Gateway$/],
+  [503, "text/plain", () => "", /HTTP status 503$/],
+  [200, json, (path) => JSON.stringify({ message: `bad key ${path}` }), /not with JSON-RPC: .*bad key \/v3\/…/],
   [200, json, () => rpcError(-32_603, "internal error"), /internal error/],
-  [200, json, (path) => JSON.stringify({ error: `bad key ${path}` }), /fails/],
-  [200, "text/html", (path) => `<html>${path} is parked</html>`, /a web page/],
+  [200, json, (path) => JSON.stringify({ error: `bad key ${path}` }), /bad key \/v3\/…/],
+  [200, "text/html", (path) => `<html>${path} is parked</html>`, /a web page.*\/v3\/… is parked$/],
   [200, json, () => `{"jsonrpc":"2.0","id":1,"res`, /not with JSON-RPC/],
-  [200, json, () => "null", /invalid/],
+  [200, json, () => "null", /not with JSON-RPC: null$/],
   [200, json, () => "{}", /empty/],
   [200, json, () => JSON.stringify({ jsonrpc: "2.0", id: 1, result: null }), /empty/],
   [200, json, () => JSON.stringify({ jsonrpc: "2.0", id: 1, result: "many" }), /invalid/],
@@ -72,6 +81,18 @@ describe("providers over HTTP", () => {
         assert.isUndefined(answerIn(error), "it is not L1's answer")
       }))
   }
+
+  it.live("a refusal shows no password, is short, and gets the cure of its status", () =>
+    Effect.gen(function*() {
+      const echo = (_, header) => `${header} is ${atob(header.slice("Basic ".length))} ${"and so on ".repeat(10_000)}`
+      const url = (yield* serve(401, "text/plain", echo)).replace("//", "//me:p%40ss@")
+      const client = yield* clientOf(url)
+      const reason = reasonOf(yield* errorOf(() => client.getBalance({ address: account })))
+      assert.match(reason, /HTTP status 401: Basic … is me:… and so on/)
+      assert.isBelow(reason.length, 400)
+      assert.match(cureOf({ _tag: "L1Unavailable", reason }), /^Check the password/)
+      assert.match(cureOf({ _tag: "ProviderFailing", provider: "a", reason: "HTTP status 403: invalid host specified" }), /--http\.vhosts/)
+    }))
 
   it.live("missing history is told from other failures", () =>
     Effect.gen(function*() {

@@ -110,7 +110,7 @@ describe("RemoteLedger", () => {
   for (
     const [what, answer, why] of [
       ["the ledger's own reason", () => HttpServerResponse.jsonUnsafe({ reason: "the newest block\nis 6" }, { status: 503 }), "the newest block is 6"],
-      ["a proxy's error", () => HttpServerResponse.text("<h1>Bad Gateway</h1>", { status: 502 }), "it answered with status 502: <h1>Bad Gateway</h1>"],
+      ["a proxy's error", () => HttpServerResponse.text("<h1>Bad Gateway</h1>", { status: 502 }), "it answered with status 502: Bad Gateway"],
       ["a web page", () => HttpServerResponse.text("<!doctype html>"), "its answer does not follow the protocol"],
       ["other JSON", () => HttpServerResponse.jsonUnsafe({ number: 7 }), "its answer does not follow the protocol"],
       [

@@ -6,12 +6,10 @@
 import { secp256k1 } from "@noble/curves/secp256k1.js"
 import { Record, Schema } from "effect"
 import {
-  createClient,
   getTypesForEIP712Domain,
   type Hex,
   hashMessage,
   hashTypedData,
-  http,
   keccak256,
   type LocalAccount,
   numberToHex,
@@ -29,7 +27,8 @@ import {
 import { toAccount } from "viem/accounts"
 import { type Address, HexBytes, toAddress } from "../../../domain/Hash.ts"
 import { SignatureMissing } from "../L1.ts"
-import { answerIn, reasonOf } from "../Providers.ts"
+import type { ProviderError } from "../providers/Provider.ts"
+import { postRpc } from "../providers/RpcPost.ts"
 
 export interface RemoteSigner {
   readonly url: string
@@ -56,8 +55,8 @@ const differenceOf = (asked: TransactionSerializableEIP1559, signed: ReturnType<
 const refuse = (reason: string) => new SignatureMissing({ reason, answered: true })
 
 const request = (url: string, method: string, params: ReadonlyArray<unknown>): Promise<unknown> =>
-  createClient({ transport: http(url, { timeout, retryCount: 0 }) }).request({ method, params } as never).catch((error: unknown) => {
-    throw new SignatureMissing({ reason: reasonOf(error), answered: answerIn(error) !== undefined })
+  postRpc(url, { method, params }, { signal: AbortSignal.timeout(timeout) }).catch(({ code, reason }: ProviderError) => {
+    throw new SignatureMissing({ reason, answered: code !== undefined })
   })
 
 /** Rejects with {@link SignatureMissing} unless the signer has the account's key. Signs nothing. */

@@ -2,11 +2,12 @@
  * A provider behind a URL.
  */
 import { Context, Effect } from "effect"
-import { http, HttpRequestError, RpcRequestError, TimeoutError } from "viem"
+import { HttpRequestError, RpcRequestError, TimeoutError } from "viem"
 import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { withoutKeysOf } from "../../../platform/errors/MaskedUrl.ts"
 import { Pacer } from "./Pacer.ts"
 import { type Provider, ProviderError } from "./Provider.ts"
+import { notRpc, postRpc, unreachable } from "./RpcPost.ts"
 
 /** An error and its causes, outermost first. */
 export const causesOf = (error: unknown): ReadonlyArray<Error> => {
@@ -24,12 +25,7 @@ const fromRpcError = ({ code, data, details, status, url }: RpcRequestError): Pr
 const fromHttpError = ({ cause, status }: HttpRequestError): ProviderError => {
   // The body is left out, because it may repeat the URL with the API key.
   if (status !== undefined) return new ProviderError({ reason: `HTTP status ${status}`, status })
-  if (cause instanceof SyntaxError) {
-    return new ProviderError({ reason: "it answers with a web page or other text, not with JSON-RPC" })
-  }
-  const codes = causesOf(cause).map((each) => "code" in each ? each.code : undefined)
-  const code = codes.find((each) => typeof each === "string")
-  return new ProviderError({ reason: code === undefined ? "it cannot be reached" : `it cannot be reached (${code})` })
+  return cause instanceof SyntaxError ? new ProviderError({ reason: notRpc }) : unreachable(cause)
 }
 
 /** Describes what viem's HTTP transport throws. */
@@ -48,12 +44,15 @@ const pacers = new Map<string, Pacer>()
 
 /** @param onResponse sees each HTTP response before its body is read */
 export const httpProvider = (url: string, onResponse?: (response: Response) => void): Provider => {
-  const { request } = http(url, { retryCount: 0, timeout: 0, onFetchResponse: onResponse })({})
   if (!pacers.has(url)) pacers.set(url, new Pacer())
   return {
     name: new URL(url).host,
     pacer: pacers.get(url)!,
-    request: (body) => Effect.tryPromise({ try: (signal) => request(body, { signal }), catch: providerErrorOf })
+    request: (request) =>
+      Effect.tryPromise({
+        try: (signal) => postRpc(url, request, { signal, onResponse }),
+        catch: (error) => error as ProviderError
+      })
   }
 }
 

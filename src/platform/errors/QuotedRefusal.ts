@@ -1,0 +1,18 @@
+/**
+ * Quotes the answer with which a server or a proxy refuses a request. Often nothing else names the cause.
+ */
+import { excerpt } from "./Excerpt.ts"
+import { withoutKeysOf } from "./MaskedUrl.ts"
+
+/** A web page says in its title what has failed. */
+const gistOf = (body: string): string => /^\s*</.test(body) ? /<(?:title|h1)[^<>]*>([^<]*)/i.exec(body)?.[1] ?? body.replace(/<[^<>]*>/g, " ") : body
+
+/**
+ * Returns a summary, followed by the server's own words if it has sent any.
+ *
+ * @param url of the request. The server may repeat its password or API key, which the quote leaves out.
+ */
+export const quoteRefusal = (summary: string, body: string, url: string): string => {
+  const words = excerpt(gistOf(withoutKeysOf(url, body)))
+  return words === "" ? summary : `${summary}: ${words}`
+}
