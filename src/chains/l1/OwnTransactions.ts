@@ -2,6 +2,7 @@
  * Identifies an account's own transactions by their signatures, in the store and in L1's blocks.
  */
 import {
+  BlockNotFoundError,
   type Hex,
   keccak256,
   parseTransaction,
@@ -16,6 +17,7 @@ import { type Address, toAddress, TransactionHash } from "../../domain/Hash.ts"
 import type { EncodedCall } from "./Calls.ts"
 import type { NonceUse, SignedTransaction } from "./L1.ts"
 import { lacksHistory } from "./Providers.ts"
+import { keptStates } from "./providers/Replies.ts"
 
 /** The signer of a transaction. Undefined if the signature is invalid. */
 const signerOf = async (raw: Hex): Promise<Address | undefined> => {
@@ -64,6 +66,13 @@ export const findUse = async (client: PublicClient, account: Address, nonce: num
   // The search would take a thousand requests.
   if (!Number.isSafeInteger(used)) throw new Error(`the provider says that L1's newest block is ${used}`)
   if (!(await isUsedIn(used))) return undefined
+  const oldestKept = used - keptStates + 1
+  /** Besu answers 0 for a nonce in a pruned state. The search then ends at its oldest state, in a block without the transaction. */
+  const ifPruned = async (): Promise<NonceUse | undefined> => {
+    const before = { address: account, blockNumber: BigInt(Math.max(used - 1, 0)) }
+    const isPruned = used <= oldestKept || await client.getCode(before).then(() => false, lacksHistory)
+    return isPruned ? { hash: undefined, block: used } : undefined
+  }
   const search = async () => {
     let free = used - 1
     for (let step = 2; free >= 0 && (await isUsedIn(free)); step *= 2) [used, free] = [free, Math.max(free - step, -1)]
@@ -79,10 +88,11 @@ export const findUse = async (client: PublicClient, account: Address, nonce: num
     block = await search()
   } catch (error) {
     // Only missing history means that the transaction cannot be known. After another failure, the caller waits and asks again.
-    return lacksHistory(error) ? { hash: undefined, block: used } : undefined
+    if (lacksHistory(error)) return { hash: undefined, block: used }
+    return error instanceof BlockNotFoundError ? ifPruned() : undefined
   }
   const found = block.transactions.find((each) => each.nonce === nonce && toAddress(each.from) === account)
-  if (found === undefined) return undefined
+  if (found === undefined) return ifPruned()
   const raw = bytesOf(found)
   const { chainId } = parseTransaction(raw as TransactionSerialized)
   return chainId === client.chain?.id && (await signerOf(raw)) === account ? { hash: TransactionHash.make(keccak256(raw)), block: used } : undefined

@@ -3,16 +3,15 @@
  */
 import { Effect } from "effect"
 import { type ProviderUrls, urlsOf } from "../../chains/l1/Providers.ts"
+import { refusesMethod } from "../../chains/l1/providers/ErrorWords.ts"
 import { httpProvider } from "../../chains/l1/providers/HttpProvider.ts"
 import type { Reply } from "../../chains/l1/providers/Replies.ts"
 import { Upstream } from "../../chains/l1/providers/Upstream.ts"
 import { answerWithin, type Caution, type Check } from "./Check.ts"
 
-/** Some relays only take transactions. Such an answer shows that the relay is there. */
-const takesNoQuestions = /method.*(not (found|supported|allowed|available|exist|whitelisted))|(unsupported|unknown) method/i
-
 const faultIn = (reply: Reply, chainId: number): string | undefined => {
-  if (reply._tag === "Failure") return takesNoQuestions.test(reply.reason) ? undefined : reply.reason
+  // Some relays only take transactions. Their refusal shows that they are there.
+  if (reply._tag === "Failure") return refusesMethod(reply) ? undefined : reply.reason
   const found = reply._tag === "Result" ? Number(reply.value) : chainId
   return found === chainId ? undefined : `it is chain ${found}, not ${chainId}`
 }

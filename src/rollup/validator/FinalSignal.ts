@@ -12,6 +12,7 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import { feeSignalAbi } from "../../chains/l1/contracts/abi.ts"
 import { readEvents } from "../../chains/l1/EventReader.ts"
 import { L1Unavailable } from "../../chains/l1/L1.ts"
+import { recentBlocks } from "../../chains/l1/providers/Replies.ts"
 import { ask } from "../../chains/l1/viem/Clients.ts"
 import { latestBlock } from "../../chains/l1/viem/Reading.ts"
 import { type Header, signalOne } from "../../domain/Block.ts"
@@ -41,7 +42,7 @@ export interface SignalPort {
   readonly multiplier: (block: number) => Read<bigint | undefined>
 }
 
-export const signalPort = (client: PublicClient, { block, feeSignal }: JoinFile): SignalPort => {
+export const signalPort = (client: PublicClient, { block, feeSignal, rollup }: JoinFile): SignalPort => {
   const contract = { address: feeSignal, abi: feeSignalAbi } as const
   const events = (from: number, to: number): Read<ReadonlyArray<Signal>> =>
     ask("eth_getLogs", async () => {
@@ -49,20 +50,31 @@ export const signalPort = (client: PublicClient, { block, feeSignal }: JoinFile)
       const logs = await client.getContractEvents({ ...contract, ...range, eventName: "MultiplierRaised", strict: true })
       return logs.map(({ args }) => ({ epoch: BigInt(args.epoch), multiplier: args.multiplier }))
     })
+  const raises: SignalPort["raises"] = (from, to) => readEvents({ events, latest: latestBlock(client) }, from, to)
+  const blockAt: SignalPort["block"] = (at) =>
+    ask("eth_getBlockByNumber", async () => {
+      const found = await (at === "finalized" ? client.getBlock({ blockTag: at }) : client.getBlock({ blockNumber: BigInt(at) }))
+      return { number: Number(found.number), timestamp: found.timestamp }
+    })
+  const stated: SignalPort["multiplier"] = (at) =>
+    ask("eth_call", async () => {
+      const then = { ...contract, blockNumber: BigInt(at) }
+      if (at <= block || (await client.getCode(then)) === undefined) return undefined
+      return client.readContract({ ...then, functionName: "multiplier" })
+    })
+  /** A client that keeps 64 states lacks the finalized one. Until a raise or a new epoch, later states have the same multiplier. */
+  const statedLater = Effect.fnUntraced(function*(at: number, missing: L1Unavailable) {
+    const later = (yield* latestBlock(client)).number - recentBlocks
+    if (later <= at) return yield* missing
+    const [wanted, kept] = [yield* blockAt(at), yield* blockAt(later)]
+    const isSameEpoch = epochOf(rollup.parameters, wanted.timestamp) === epochOf(rollup.parameters, kept.timestamp)
+    return yield* isSameEpoch && (yield* raises(at + 1, later)).length === 0 ? stated(later) : missing
+  })
   return {
     deployedAt: block,
-    block: (at) =>
-      ask("eth_getBlockByNumber", async () => {
-        const found = await (at === "finalized" ? client.getBlock({ blockTag: at }) : client.getBlock({ blockNumber: BigInt(at) }))
-        return { number: Number(found.number), timestamp: found.timestamp }
-      }),
-    raises: (from, to) => readEvents({ events, latest: latestBlock(client) }, from, to),
-    multiplier: (at) =>
-      ask("eth_call", async () => {
-        const then = { ...contract, blockNumber: BigInt(at) }
-        if (at <= block || (await client.getCode(then)) === undefined) return undefined
-        return client.readContract({ ...then, functionName: "multiplier" })
-      })
+    block: blockAt,
+    raises,
+    multiplier: (at) => Effect.catch(stated(at), (error) => error.historyMissing === true ? statedLater(at, error) : error)
   }
 }
 

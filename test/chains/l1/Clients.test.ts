@@ -5,23 +5,22 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer } from "effect"
+import { Context, Effect, Layer, Record } from "effect"
 import { operatorAccount } from "../../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../../src/devnet/DevnetConfig.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { gwei, prover, setAutomine, setBaseFee, settlerWorld } from "../../prover/settlement/settlerWorld.ts"
+import { clients as profiles } from "./clients/profiles.ts"
 
 /** What each says of a transaction that it has, of one that offers too little to replace it, and of one whose nonce is used. */
 const clients = {
-  geth: ["already known", "replacement transaction underpriced", "nonce too low: next nonce 1, tx nonce 0"],
-  Nethermind: ["AlreadyKnown", "ReplacementNotAllowed", "OldNonce"],
-  Besu: ["Known transaction", "Replacement transaction underpriced", "Nonce too low"],
-  Erigon: ["INTERNAL_ERROR: existing tx with same hash", "could not replace existing tx", "INTERNAL_ERROR: nonce too low"],
-  Reth: ["already known", "replacement transaction underpriced", "nonce too low: next nonce 1, tx nonce 0"],
+  ...Record.map(profiles, ({ mempool: { known, outbid, used } }) => [known.reason, outbid.reason, used.reason]),
+  "an earlier Nethermind": ["AlreadyKnown", "ReplacementNotAllowed", "OldNonce"],
+  "an earlier Erigon": ["INTERNAL_ERROR: existing tx with same hash", "could not replace existing tx", "INTERNAL_ERROR: nonce too low"],
   anvil: ["transaction already imported", "replacement transaction underpriced", "nonce too low"]
-} as const
+}
 
 const fees = (price: bigint) => ({ maxFeePerGas: price, maxPriorityFeePerGas: gwei })
 

@@ -18,6 +18,21 @@ describe("finding the transaction of a nonce", () => {
     assert.isUndefined(await findWith(new ProvidersFail({ failures })))
   })
 
+  it("says how far it got if the provider answers 0 for pruned states, as Besu does, but not if it only lies", async () => {
+    const missing = new HistoryMissing({ failures: [] })
+    const findWith = (kept: number, code: () => Promise<string>) => {
+      const request = async ({ method, params }) => {
+        if (method === "eth_getCode") return code()
+        if (method === "eth_getBlockByNumber") return { number: params[0], transactions: [] }
+        return method === "eth_blockNumber" ? "0x3e8" : Number(params[1]) > 1_000 - kept ? "0x1" : "0x0"
+      }
+      return findUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
+    }
+    assert.deepStrictEqual(await findWith(512, async () => "0x"), { hash: undefined, block: 489 })
+    assert.deepStrictEqual(await findWith(64, () => Promise.reject(missing)), { hash: undefined, block: 937 })
+    assert.isUndefined(await findWith(64, async () => "0x"))
+  })
+
   it("stops after one request if the provider names an impossible block", async () => {
     const asked: Array<string> = []
     const request = ({ method }: { readonly method: string }) => {

@@ -9,7 +9,7 @@ import { type Fees, type GasMarket, usualMaxFeePerGas, usualMaxPriorityFeePerGas
 import { type LastOffer, type NextBid, nextBid, type Outbid, type Purpose } from "./NextBid.ts"
 import { emptyGas, gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 import type { SignedTransaction } from "../L1.ts"
-import { aboutMempool } from "../providers/ErrorWords.ts"
+import { aboutMempool, outbid } from "../providers/ErrorWords.ts"
 import type { L1Account, Transaction } from "./L1Account.ts"
 import { L1StepFailed, named } from "./AccountSteps.ts"
 import { explainFeeCap, feeCapIn } from "./FeeCap.ts"
@@ -265,7 +265,7 @@ export class Bidding {
       return yield* this.#sendNext()
     }
     // A provider's pending count may leave out a transaction that its mempool has.
-    const isOutbid = /replacement.*underpriced/i.test(reason)
+    const isOutbid = outbid.test(reason)
     if (!isOutbid && _tag === "TransactionRefused" && aboutMempool.test(reason)) return reason
     if (!isOutbid && !(yield* this.#isUsed("pending"))) return yield* new L1StepFailed({ step, reason })
     return { signed, fees: bid.fees, isTaken: _tag !== "TransactionRefused" }

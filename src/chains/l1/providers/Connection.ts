@@ -15,6 +15,7 @@
  * - `Upstream.ts` is one provider. `Health.ts` keeps its faults by method, and `Pacer.ts` its limit per second.
  *   `PendingTag.ts` asks about the latest block if it refuses the pending one.
  * - `Replies.ts`, `ErrorWords.ts` and `EmptyAnswers.ts` tell L1's answers from the provider's failures.
+ *   `Counterchecks.ts` tells a limit, a lag and pruning from a fault, by asking again.
  *
  * Example: a node with the providers A and B asks for its nonce. A refuses with HTTP status 429, so the pacer repeats
  * the request a moment later. A then says 7, and B says 8, because B has one block more. The comparison asks both again

@@ -1,12 +1,24 @@
 /**
- * What the errors of L1's clients and of providers mean. They share no codes, so the words decide.
+ * What the errors of L1's clients and of providers mean. They share no codes, so the words decide
+ * where facts do not (`Counterchecks.ts`).
  *
  * A wrong "L1 says no" stops a command, and a wrong "the provider fails" only costs another request. So an error
  * counts as L1's word only if it names a property of the call or the transaction. Any unknown error is a fault.
  */
 import type { ProviderError } from "./Provider.ts"
 
-const anyOf = (...phrases: ReadonlyArray<string>): RegExp => new RegExp(phrases.join("|"), "i")
+/** A link or an e-mail address. Providers advertise in their errors, and "/billing/plan" says nothing of the cause. */
+const link = /[^\s"'(]*(:\/\/|\w\.[a-z]{2,}\/|\w\.(com|dev|io|net|org|xyz)\b)[^\s"')]*/gi
+
+export interface Words {
+  /** Whether an error has one of the phrases outside its links. */
+  readonly test: (reason: string) => boolean
+}
+
+export const anyOf = (...phrases: ReadonlyArray<string>): Words => {
+  const pattern = new RegExp(phrases.join("|"), "i")
+  return { test: (reason) => pattern.test(reason.replace(link, " ")) }
+}
 
 const tooFast = anyOf(
   "rate.?limit",
@@ -33,6 +45,12 @@ const unready = anyOf("syncing", "sync.*in progress", "not (yet |fully )?(in syn
 /** Whether the plan, the key or the client's own state is the problem. Then other words of the error mean nothing. */
 export const isAboutProvider = (error: ProviderError): boolean => {
   return isTooSoon(error) || [tooFast, spent, plan, unready].some((words) => words.test(error.reason))
+}
+
+/** Whether a provider refuses whatever it is asked at the moment, so that another question would tell nothing. */
+export const refusesAll = (error: ProviderError): boolean => {
+  const { code, reason, status = code === undefined ? 500 : 400 } = error
+  return status >= 500 || status === 401 || status === 429 || isTooSoon(error) || unready.test(reason)
 }
 
 export const reverted = anyOf("revert", "vm execution error")
@@ -116,7 +134,8 @@ export const aboutMempool = anyOf(
   "(in-flight|account|pending|sender|slot).*(limit|exceed|capacity)",
   "too many .*(transactions|txs)",
   "already reserved",
-  "(?<!replacement )transaction underpriced",
+  "(?<!replacement transaction |replacement )underpriced",
+  "(?<!replacement )fee.?too.?low",
   "too.?low.?to.?compete",
   "nonce.*(too.?(high|low|far|distant)|gap)",
   "(gapped|old).?nonce",
@@ -124,6 +143,9 @@ export const aboutMempool = anyOf(
   "insufficient.?funds",
   "less than (the )?block base.?fee"
 )
+
+/** The mempool has another transaction with that nonce, and the new one pays too little to replace it. */
+export const outbid = anyOf("replacement.*(underpriced|not.?allowed|fee too low)", "not replace existing")
 
 /** How a client or a gateway says that a part of it does not work, such as the one that checks a nonce. */
 const broken = anyOf(
@@ -144,4 +166,24 @@ export const refusesTransaction = (error: ProviderError): boolean => {
   const { code = 0, reason, status = 400 } = error
   if (status !== 400 || isAboutProvider(error) || broken.test(reason)) return false
   return unacceptable.test(reason) || rejectionCodes.includes(code)
+}
+
+const notAllowed = anyOf("not (allowed|permitted|supported)", "forbidden", "read.?only", "denied")
+
+const noSuchMethod = anyOf(
+  "method.*(not (found|supported|allowed|available|exist|whitelisted|enabled)|disabled|blocked|forbidden)",
+  "(unsupported|unknown|forbidden) method"
+)
+
+/** The codes for a method that is not served: of JSON-RPC, of EIP-1474, and of Besu. */
+const methodCodes = [-32_601, -32_004, -32_604]
+
+/** Whether a provider refuses a method, whatever its parameters. */
+export const refusesMethod = ({ code = 0, reason }: Pick<ProviderError, "code" | "reason">): boolean => methodCodes.includes(code) || noSuchMethod.test(reason)
+
+/** Whether a client has looked at the bytes of a transaction, and the error is its verdict. */
+export const judgesBytes = (error: ProviderError): boolean => {
+  const { code, reason, status = 400 } = error
+  if (code === undefined || status !== 400) return false
+  return !(refusesMethod(error) || isAboutProvider(error) || broken.test(reason) || notAllowed.test(reason))
 }

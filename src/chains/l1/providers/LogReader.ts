@@ -12,14 +12,11 @@ import { Effect, Schema } from "effect"
 import type { Upstream } from "./Upstream.ts"
 import { includes, type Pool, resultOf, type UpstreamReply } from "./Pool.ts"
 import { type Ask, ProvidersFail, type RpcRequest } from "./Provider.ts"
-import { type Answer, blocksOf, failure, type RpcBlock, RpcLog } from "./Replies.ts"
+import { type Answer, blocksOf, failure, type RpcBlock, RpcLog, toleratedLag } from "./Replies.ts"
 import type { Suspects } from "./Suspects.ts"
 
 /** One in so many requests for recent logs goes to all providers. */
 const comparedEvery = 5
-
-/** A provider may lack the logs of so many of the newest blocks without being faulty. */
-const toleratedLag = 2
 
 const omission = failure("it leaves out logs that another provider has")
 const invention = failure("it shows a log that another provider's receipt of that transaction lacks")
@@ -74,7 +71,7 @@ const fullest = Effect.fnUntraced(function*(first: Logs, others: ReadonlyArray<L
 })
 
 /** Whether a provider has the logs of a block. The block's header shows if it has any. Undefined if it has none. */
-const hasLogsOf = Effect.fnUntraced(function*(upstream: Upstream, number: number) {
+export const hasLogsOf = Effect.fnUntraced(function*(upstream: Upstream, number: number) {
   const block = `0x${number.toString(16)}`
   const header = yield* upstream.send({ method: "eth_getBlockByNumber", params: [block, false] })
   const bloom = header._tag === "Result" ? (header.value as RpcBlock | null)?.logsBloom : undefined

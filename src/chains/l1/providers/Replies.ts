@@ -168,24 +168,38 @@ const isRefusal = ({ method }: RpcRequest, error: ProviderError): boolean => {
 /** Providers keep the state of at least so many blocks. Requests for older ones are judged apart. */
 export const recentBlocks = 40
 
+/** Clients that are no archive may have pruned the state of older blocks. */
+export const keptStates = 128
+
+/** Behind a load balancer, the client that answers can lack so many of the newest blocks. */
+export const toleratedLag = 2
+
 const causeOf = (request: RpcRequest, error: ProviderError, head: number | undefined): FailureCause => {
-  if (Says.isAboutProvider(error)) return "fault"
   const { code, reason, status } = error
+  const isForLogs = request.method === "eth_getLogs"
+  if (isForLogs && status === 413) return "size"
+  if (Says.isAboutProvider(error)) return "fault"
   const blocks = blocksOf(request)
   const { from = head ?? 0, to = 0 } = blocks ?? {}
   const isForState = readsState(request)
   const isOld = head !== undefined && from < head - recentBlocks
+  const isAhead = code !== undefined && head !== undefined && to > head && Number.isFinite(to)
   // A plan without an archive forbids requests for old blocks.
   if ((status === 402 || status === 403) && isOld && (isForState || Says.pruned.test(reason))) return "history"
   if (status !== undefined && status !== 400 && status !== 413) return "fault"
-  if (code !== undefined && isForState && head !== undefined && to > head) return "lag"
+  if (isForState && isAhead) return "lag"
+  if (isForState && code !== undefined && from < (head ?? 0) - keptStates) return "history"
   // Behind a load balancer, the client that answers can be behind the one that has shown the head.
   const lacksNewest = Says.ahead.test(reason) || (!isOld && Says.unknownBlock.test(reason))
   if (blocks !== undefined && lacksNewest) return to >= (head ?? 0) - recentBlocks ? "lag" : "fault"
   if (blocks !== undefined && (code === 4_444 || Says.pruned.test(reason))) return "history"
-  if (request.method === "eth_getLogs") return status === 413 || Says.tooLarge.test(reason) ? "size" : "fault"
+  if (isForLogs) return Says.tooLarge.test(reason) ? "size" : isAhead ? "lag" : "fault"
   return code === -32_000 && isForState && isOld ? "history" : "fault"
 }
+
+/** Whether the cause of a failure is only a guess, which another request to the provider can check. */
+export const isGuess = ({ cause }: Failure, error: ProviderError): boolean =>
+  (cause === "fault" || cause === "lag") && !Says.refusesAll(error) && !Says.ahead.test(error.reason)
 
 /** @param head the number of the provider's newest block, as far as it is known */
 export const replyToError = (request: RpcRequest, error: ProviderError, head: number | undefined): Reply => {

@@ -4,12 +4,13 @@
 import { Clock, Duration, Effect, Option, Result } from "effect"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
+import { countercheck } from "./Counterchecks.ts"
 import { EmptyAnswers } from "./EmptyAnswers.ts"
 import { Health } from "./Health.ts"
 import { isTooSoon } from "./ErrorWords.ts"
 import { Pacer } from "./Pacer.ts"
 import { withPendingFallback } from "./PendingTag.ts"
-import type { Provider, RpcRequest } from "./Provider.ts"
+import type { Provider, ProviderError, RpcRequest } from "./Provider.ts"
 import { ProvidersWatch } from "./ProvidersWatch.ts"
 import {
   blocksOf,
@@ -17,6 +18,7 @@ import {
   type Failure,
   failure,
   isEmpty,
+  isGuess,
   lacksState,
   paramsOf,
   recentBlocks,
@@ -141,7 +143,8 @@ export class Upstream {
   /** Makes a request at the provider's pace, and leaves the provider's health as it is. */
   readonly send = withPendingFallback((request) => this.#sendOnce(request))
 
-  #sendOnce(request: RpcRequest): Effect.Effect<Reply> {
+  /** @param isCountercheck whether the request only explains the failure of another one */
+  #sendOnce(request: RpcRequest, isCountercheck = false): Effect.Effect<Reply> {
     const { timeout = usualTimeout, callTimeout = timeout } = this.#expected
     const executes = request.method === "eth_call" || request.method === "eth_estimateGas"
     const attempt = Effect.suspend(() => this.#provider.request(request)).pipe(
@@ -155,12 +158,19 @@ export class Upstream {
       Effect.flatMap(Option.match({
         onNone: () => Effect.succeed<Reply>(timedOut),
         onSome: Result.match({
-          onFailure: (error) => Effect.succeed(replyToError(request, error, this.#height)),
+          onFailure: (error) => this.#replyToError(request, error, isCountercheck),
           onSuccess: (value) => lacksState(request, value) ? this.explainEmpty(request) : checkResult(request, value)
         })
       })),
       Effect.tap((reply) => Effect.sync(() => this.#noteHeight(request, reply)))
     )
+  }
+
+  #replyToError(request: RpcRequest, error: ProviderError, isCountercheck: boolean): Effect.Effect<Reply> {
+    const head = this.#height
+    const reply = replyToError(request, error, head)
+    const isOpen = !isCountercheck && head !== undefined && reply._tag === "Failure" && isGuess(reply, error)
+    return isOpen ? countercheck((simpler) => this.#sendOnce(simpler, true), request, reply, head) : Effect.succeed(reply)
   }
 
   /** @param block the one that has the answer, if the request names none */

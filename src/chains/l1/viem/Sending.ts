@@ -35,6 +35,7 @@ import type { Office } from "../Office.ts"
 import { findUse, whyForeign } from "../OwnTransactions.ts"
 import { type BlockTag, DryRuns } from "../PendingBlock.ts"
 import { answerIn } from "../Providers.ts"
+import { anyOf } from "../providers/ErrorWords.ts"
 import type { Upstream } from "../providers/Upstream.ts"
 import { type Mempool, Relay } from "../Relay.ts"
 import { Amount, ask, askOptional, type Clients, Count, toNumber, unavailable } from "./Clients.ts"
@@ -104,7 +105,13 @@ const refuseIfProven = async (client: PublicClient, { data, to }: EncodedCall, a
 }
 
 /** How clients say that no allowed gas limit is enough for a call. They have no code for it. */
-const saysOutOfGas = /out ?of ?gas|gas required exceeds|gas limit (is )?too high|exceeds.* gas (limit|cap)|gas (limit|cap).* exceed/i
+const saysOutOfGas = anyOf(
+  "out ?of ?gas",
+  "gas required exceeds",
+  "gas limit (is )?too high",
+  "exceeds.* gas (limit|cap)",
+  "gas (limit|cap).* exceed"
+)
 
 const estimate = (
   { client, signer }: Sender,

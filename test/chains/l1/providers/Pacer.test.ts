@@ -6,7 +6,21 @@ import { httpProvider } from "../../../../src/chains/l1/providers/HttpProvider.t
 import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
 import { toHex32 } from "../../../../src/domain/Hash.ts"
 import { virtual } from "../../../laboratory/simulation/virtual.ts"
-import { withCredits, withRequests } from "../plans.ts"
+import { withRate } from "../clients/behind.ts"
+import { plans } from "../clients/profiles.ts"
+
+const withCredits = withRate(plans["Infura's free plan"].rate)
+
+/** So many requests in any one second. Refused requests count, too, and get HTTP status 200. */
+const withRequests = (most) => (sound) => {
+  let times = []
+  return (request) =>
+    Effect.flatMap(Clock.currentTimeMillis, (now) => {
+      times = [...times.filter((time) => time > now - 1_000), now]
+      const error = new ProviderError({ reason: `at most ${most} calls/second on this plan`, code: -32_007 })
+      return times.length > most ? error : sound(request)
+    })
+}
 
 const answers = { eth_getBlockByNumber: { number: "0x1", hash: toHex32(1n), timestamp: "0x0" }, eth_getLogs: [] }
 const sound = ({ method }) => Effect.delay(Effect.succeed(answers[method] ?? "0x01"), 50)
