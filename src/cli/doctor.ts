@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { withL1Client } from "../chains/l1/L1Client.ts"
-import type { Check } from "../prover/checks/Check.ts"
+import { type Check, lookTwice } from "../prover/checks/Check.ts"
 import { allChecks } from "../prover/checks/NodeChecks.ts"
 import { configuration, nameConfiguration, readConfiguration } from "./support/configuration.ts"
 import { findingOf, report } from "./check/Findings.ts"
@@ -14,7 +14,7 @@ import * as Shared from "./support/sharedFlags.ts"
 
 const finding = <R>({ look, ...check }: Check<R>) => ({
   ...check,
-  look: Effect.flatMap(look, (condition) => condition === undefined ? Effect.void : findingOf(condition))
+  look: Effect.flatMap(lookTwice(look), (condition) => condition === undefined ? Effect.void : findingOf(condition))
 })
 
 export const doctor = Command.make(

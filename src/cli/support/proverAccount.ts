@@ -4,6 +4,7 @@
 import { Effect, Option, Runtime, Schema } from "effect"
 import { Flag } from "effect/cli"
 import { resolve } from "node:path"
+import { lookTwice } from "../../prover/checks/Check.ts"
 import { providersCheck } from "../../prover/checks/ProvidersCheck.ts"
 import { NodeUnfit } from "../../domain/Condition.ts"
 import { Address, toAddress } from "../../domain/Hash.ts"
@@ -54,7 +55,7 @@ export const proverAccount = {
 /** Reads the rollup's contracts, and checks that one of the L1 providers works. */
 export const contractsIn = Effect.fnUntraced(function*({ l1: { addressesFile, url } }: NodeConfig) {
   const deployment = yield* readDeployment(addressesFile)
-  const condition = yield* providersCheck(url, deployment).look
+  const condition = yield* lookTwice(providersCheck(url, deployment).look)
   if (condition === undefined || condition._tag === "ProviderFailing") {
     return { deployment, url: [url].flat().join(",") } satisfies RollupContracts
   }

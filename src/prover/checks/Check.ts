@@ -26,3 +26,10 @@ export interface Check<R = never> {
 
 /** Time limit for an answer over the network. */
 export const answerWithin = Duration.seconds(4)
+
+/**
+ * Looks again if a look has found something, and believes the second one. A process that is busy for a few seconds, as
+ * at its start, misses the time limit of a sound server, and takes the server's clock for late.
+ */
+export const lookTwice = <A, E, R>(look: Effect.Effect<A | undefined, E, R>): Effect.Effect<A | undefined, E, R> =>
+  Effect.flatMap(look, (found) => found === undefined ? Effect.undefined : look)

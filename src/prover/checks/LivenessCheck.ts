@@ -84,6 +84,8 @@ export const livenessCheck = (settings: Settings, contracts: Contracts): Check =
   remark: Effect.map(presentFork({ ...contracts, url: settings.l1.url }), ({ fork }) => remarkOf(termsOf(settings, contracts, fork))),
   caution: withL1Client(readGas, { ...contracts, url: settings.l1.url }).pipe(
     Effect.timeout(answerWithin),
+    // One slow answer is no finding.
+    (read) => Effect.catch(read, () => read),
     Effect.map(([{ baseFee }, fork]) => cautionOf(termsOf(settings, contracts, fork), baseFee)),
     Effect.orElseSucceed(() => ({ problem: "L1 did not tell its base fee", cure: "Run `lignum doctor` again." }))
   )

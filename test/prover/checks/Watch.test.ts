@@ -22,6 +22,18 @@ virtual("the alarm of a provider ends when the check finds only another one fail
     }
   }).pipe(Effect.provide(Alarms.layer)))
 
+virtual("one slow answer raises no alarm and stops no node, but a second one does", () =>
+  Effect.gen(function*() {
+    const slow: Condition = { _tag: "L1Unavailable", reason: "the request timed out" }
+    const answers = [slow, undefined, { _tag: "LedgerForeign", ledger: "a" }, undefined, slow, slow, slow]
+    const watching = yield* Effect.forkScoped(keepWatching({ subject: "L1", look: Effect.sync(() => answers.shift()) }))
+    for (const wanted of [[], [], ["L1Unavailable"]]) {
+      yield* pass("1 second")
+      assert.deepStrictEqual([yield* codes, watching.pollUnsafe()], [wanted, undefined])
+      yield* pass("10 minutes")
+    }
+  }).pipe(Effect.provide(Alarms.layer)))
+
 describe("while L1 does not answer", () => {
   virtual("the alarm of a check that needs L1 stays on", () =>
     Effect.gen(function*() {
