@@ -22,6 +22,8 @@ import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { serveLedger } from "../../src/rollup/ledger/LedgerServer.ts"
 import { Store } from "../../src/prover/store/Store.ts"
 import { serveSigner } from "../chains/l1/web3signer.ts"
+import { RpcRefusal, startHostileProvider } from "../e2e/attacks/hostileProvider.ts"
+import { startPeer } from "../prover/checks/peer.ts"
 import { live } from "../rollup/deploying.ts"
 import { lignumHere } from "./lignum.ts"
 
@@ -64,9 +66,11 @@ describe("lignum doctor", () => {
         const otherLedger = yield* serve(new Header({ ...genesis, stateRoot: StateRoot.make(`0x${"1".repeat(64)}`) }))
         const otherChain = yield* Anvil.start({ port: 0, chainId: 1 })
         const emptyChain = yield* Anvil.start({ port: 0, chainId: anvil.id })
-        // Any open port is a peer that can be reached.
-        configure({ ledger: { url: ledger }, bootstrap: [`/ip4/127.0.0.1/tcp/${new URL(url).port}`] })
+        configure({ ledger: { url: ledger }, bootstrap: [yield* startPeer] })
         yield* deploy
+
+        const readOnly = yield* startHostileProvider(url)
+        readOnly.lie("eth_sendRawTransaction", () => Promise.reject(new RpcRefusal("Method not found", -32_601)))
 
         const config = at("prover.json")
         /** Sets a field of the prover's configuration, or removes it. */
@@ -119,6 +123,7 @@ describe("lignum doctor", () => {
             plant: () => set("l1.url", [url, nowhere]),
             cure: [/name another one in `l1\.url/, () => set("l1.url", [url, url])]
           },
+          { code: "L1Unavailable", plant: () => set("l1.url", readOnly.url), cure: [/configure another one/, () => set("l1.url", url)] },
           {
             code: "ChainDiffers",
             atStart: true,

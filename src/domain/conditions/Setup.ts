@@ -148,8 +148,8 @@ export const setupConditions = {
   PeersUnreachable: kind({
     severity: "warning",
     meaning: "None of the peers in `gossip.bootstrap` can be reached. The node keeps dialling them, and shares with the other peers that it knows.",
-    facts: { peers: Schema.Array(Schema.String) },
-    message: ({ peers }) => `no peer in gossip.bootstrap can be reached: ${peers.join(", ")}`,
+    facts: { peers: Schema.Array(Schema.String), reason: Schema.optionalKey(Schema.String) },
+    message: ({ peers, reason }) => `no peer in gossip.bootstrap can be reached: ${peers.join(", ")}${reason === undefined ? "" : ` (${reason})`}`,
     cure: () => "Check this machine's network, and name provers that are running in `gossip.bootstrap`."
   }),
   NodeIsolated: kind({

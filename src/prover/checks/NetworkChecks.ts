@@ -2,8 +2,7 @@
  * Checks the ledger, the other provers, and the node's own ports.
  */
 import { multiaddr } from "@multiformats/multiaddr"
-import { Effect, Schedule } from "effect"
-import { connect } from "node:net"
+import { Effect, Option, Schedule, type Scope } from "effect"
 import { networkInterfaces } from "node:os"
 import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { type Condition, explainCondition, NodeUnfit } from "../../domain/Condition.ts"
@@ -15,7 +14,8 @@ import type { NodeConfig } from "../node/NodeConfig.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
 import { tryPort } from "../../platform/net/FreePorts.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
-import { answerWithin, type Check } from "./Check.ts"
+import { makeGreeter } from "../gossip/libp2p/Handshake.ts"
+import { answerWithin, type Check, lookTwice } from "./Check.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
 
 const lookAtLedger = (url: string, deployment: Deployment): Effect.Effect<Condition | undefined> =>
@@ -47,9 +47,9 @@ export const ledgerCheck = (url: string, deployment: Deployment): Check => {
     look: Effect.map(faults, (found) => {
       return found.length < urls.length ? undefined : found.find(({ _tag }) => _tag === "LedgerUnavailable") ?? found[0]
     }),
-    caution: urls.length === 1 ? Effect.undefined : Effect.map(faults, (found) => {
+    caution: urls.length === 1 ? Effect.undefined : lookTwice(Effect.map(faults, (found) => {
       return found.length === 0 ? undefined : { problem: found.map((each) => explainCondition(each)).join("; "), cure }
-    })
+    }))
   }
 }
 
@@ -61,19 +61,29 @@ const tcpAddressOf = (address: string): Address | undefined => {
   return host === undefined || port === undefined ? undefined : { host, port: Number(port) }
 }
 
-/** Whether a peer takes a connection. Addresses other than those of TCP cannot be tried, and raise no alarm. */
-const isReachable = (address: string) =>
-  Effect.callback<boolean>((resume) => {
-    const at = tcpAddressOf(address)
-    if (at === undefined) return resume(Effect.succeed(true))
-    const socket = connect(at)
-    socket.once("connect", () => resume(Effect.succeed(true))).once("error", () => resume(Effect.succeed(false)))
-    return Effect.sync(() => socket.destroy())
-  }).pipe(
-    // It may be starting at the same time as this node.
-    Effect.repeat({ until: (reachable) => reachable, schedule: Schedule.spaced("1 second") }),
-    Effect.timeoutOrElse({ duration: "3 seconds", orElse: () => Effect.succeed(false) })
-  )
+/** How long a peer has for its handshake, in milliseconds. */
+const greetingTime = 3_000
+
+const refusals = {
+  noHandshake: "takes connections, but makes no libp2p handshake",
+  stranger: "has another peer id"
+} as const
+
+/** Returns undefined if one of the peers completes a handshake. */
+const greetAny = Effect.fnUntraced(function*(peers: ReadonlyArray<string>): Effect.fn.Return<Condition | undefined, never, Scope.Scope> {
+  const greet = yield* makeGreeter(greetingTime)
+  const answers = new Map<string, string>()
+  const awaitPeer = (address: string) =>
+    greet(address).pipe(
+      Effect.tap((greeting) => Effect.sync(() => greeting === "peer" || greeting === "closed" || answers.set(address, refusals[greeting]))),
+      // It may be starting at the same time as this node.
+      Effect.repeat({ until: (greeting) => greeting === "peer", schedule: Schedule.spaced("1 second") })
+    )
+  const greeted = yield* Effect.timeoutOption(Effect.raceAll(peers.map(awaitPeer)), greetingTime + 200)
+  if (Option.isSome(greeted)) return undefined
+  const reason = [...answers].map((answer) => answer.join(" ")).join(", and ")
+  return { _tag: "PeersUnreachable", peers, ...reason !== "" && { reason } }
+}, Effect.scoped)
 
 type Gossip = Pick<NonNullable<NodeConfig["gossip"]>, "announce" | "bootstrap" | "listen">
 
@@ -104,10 +114,8 @@ export const peersCheck = (gossip: Gossip | undefined, peerId: string | undefine
   return {
     subject: "the other provers",
     remark: peers.some((address) => tcpAddressOf(address) !== undefined) ? Effect.undefined : new Unchecked({ reason }),
-    look: Effect.map(
-      Effect.forEach(peers, isReachable, { concurrency: "unbounded" }),
-      (reachable) => peers.length === 0 || reachable.includes(true) ? undefined : { _tag: "PeersUnreachable", peers }
-    )
+    // Addresses other than those of TCP cannot be tried, and raise no alarm.
+    look: peers.length > 0 && peers.every((address) => tcpAddressOf(address) !== undefined) ? greetAny(peers) : Effect.undefined
   }
 }
 

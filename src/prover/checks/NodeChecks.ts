@@ -5,7 +5,8 @@ import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { Effect, FileSystem, Option, Result, Schema, type Scope, SubscriptionRef } from "effect"
 import { join } from "node:path"
 import type { NodeUnfit } from "../../domain/Condition.ts"
-import type { Address } from "../../domain/Hash.ts"
+import { updateGasOf } from "../../domain/fees/MeasuredGas.ts"
+import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { accountOf } from "../../chains/l1/account/Signer.ts"
 import { fetchNearby } from "../../platform/net/OwnMachine.ts"
@@ -27,6 +28,7 @@ import { livenessCheck, refundChecks } from "./LivenessCheck.ts"
 import { paceChecks } from "./PaceCheck.ts"
 import { reachCheck } from "./ReachCheck.ts"
 import { relayChecks } from "./RelayCheck.ts"
+import { requestsCheck } from "./RequestsCheck.ts"
 import { signerChecks } from "./SignerChecks.ts"
 import { turnChecks } from "./TurnCheck.ts"
 import { verifiersCheck } from "./VerifiersCheck.ts"
@@ -122,6 +124,7 @@ export const allChecks = Effect.fnUntraced(function*(config: NodeConfig): Effect
     ...fileChecks(config, contracts),
     ...yield* hostChecks(config),
     ...identityChecks(config, contracts),
+    requestsCheck(l1.url, { deployment: contracts, account: account ?? zeroAddress, updateGas: updateGasOf(config.rollup.settlementGas, 1) }),
     ...relayChecks(l1, contracts.chainId),
     peersCheck(config.gossip, yield* peerIdOf(config)),
     ...addressChecks(config.gossip),

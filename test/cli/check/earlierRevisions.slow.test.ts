@@ -21,6 +21,7 @@ import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../.
 import { serveLedger } from "../../../src/rollup/ledger/LedgerServer.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
+import { startPeer } from "../../prover/checks/peer.ts"
 import { commandsIn, entries, word } from "../../rollup/deciding.ts"
 import { account, live } from "../../rollup/deploying.ts"
 import { lastLine, lignumHere } from "../lignum.ts"
@@ -181,7 +182,7 @@ for (const { commit, market, name, relayed = "submit", vaultRevision } of revisi
       const { at, configure, url } = its
       const { checking, deploying, joined, ok, pass, passDays } = commandsIn(its)
       // Any open port is a peer that can be reached.
-      const bootstrap = [`/ip4/127.0.0.1/tcp/${new URL(url).port}`]
+      const bootstrap = [yield* startPeer]
       configure({ validators: [entries[0]], ledger: { url: yield* ledgerWithoutBlocks }, bootstrap, market })
       const options = { ...(yield* readRollup(at("rollup.json"))).contracts, url, chainId: 31_337, account }
       const deployment = yield* deployContracts({ ...options, contracts: releasedContracts(commit) })

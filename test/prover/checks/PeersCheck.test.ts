@@ -4,6 +4,7 @@ import { Effect } from "effect"
 import { createServer } from "node:net"
 import { peersCheck } from "../../../src/prover/checks/NetworkChecks.ts"
 import { examineAll } from "../../../src/cli/check/Findings.ts"
+import { startPeer } from "./peer.ts"
 
 const id = "12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA"
 
@@ -29,17 +30,23 @@ it.live("a node that is not running yet is no unreachable peer of itself", () =>
     ]) assert.isUndefined(yield* peersCheck(gossip, id).look)
   }))
 
-it.live("a node that reaches only itself names the other peers", () =>
+it.live("a peer counts only after a handshake, and the finding says what is at each other address", () =>
   Effect.gen(function*() {
     const own = `/ip4/127.0.0.1/tcp/${(yield* listening).address().port}`
-    const other = `/ip4/127.0.0.1/tcp/${yield* closedPort}`
-    const found = yield* peersCheck({ listen: [own], bootstrap: [own, other] }, id).look
-    assert.deepStrictEqual(found, { _tag: "PeersUnreachable", peers: [other] })
+    const closed = `/ip4/127.0.0.1/tcp/${yield* closedPort}`
+    const open = `/ip4/127.0.0.1/tcp/${(yield* listening).address().port}`
+    const peer = yield* startPeer
+    assert.isUndefined(yield* peersCheck({ listen: [own], bootstrap: [closed, open, peer] }, undefined).look)
+
+    const peers = [closed, open, `${peer}/p2p/${id}`]
+    const { reason, ...found } = yield* peersCheck({ listen: [own], bootstrap: [own, ...peers] }, undefined).look
+    assert.deepStrictEqual(found, { _tag: "PeersUnreachable", peers })
+    assert.sameMembers(reason.split(", and "), [`${open} takes connections, but makes no libp2p handshake`, `${peers[2]} has another peer id`])
   }).pipe(Effect.scoped))
 
 it.live("a node that names no other peer gets no tick", () =>
   Effect.gen(function*() {
-    const own = `/ip4/127.0.0.1/tcp/${(yield* listening).address().port}`
+    const own = yield* startPeer
     const checks = [undefined, { listen: [own], bootstrap: [own] }, { listen: [], bootstrap: [own] }].map((gossip) => peersCheck(gossip, id))
     assert.deepStrictEqual((yield* examineAll(checks)).map(({ result }) => result), ["unchecked", "unchecked", "ok"])
   }))
