@@ -81,10 +81,10 @@ export interface VirtualRollup {
 }
 
 /** Code that answers every call with 1: "true" for a proof, and the hash of its verifying keys. */
-const acceptsAnything = "0x600160005260206000f3"
+export const acceptsAnything = "0x600160005260206000f3"
 
 /** Makes a block in each slot. Providers get it one to four seconds later, as on Ethereum. */
-const mine = Effect.fnUntraced(
+export const mine = Effect.fnUntraced(
   function*(
     call: (method: string, ...params: Array<unknown>) => Effect.Effect<unknown>,
     arrivals: Map<number, number>
@@ -129,7 +129,7 @@ const settingsOf = (
   return roleSettings(decisions, { reservationPrice: work.reservationPrice, provingCost: 0n }, Effect.succeedNone)
 }
 
-const makeRollup = Effect.fnUntraced(function*(options: RollupOptions, outside: Outside, realScope: Scope.Scope) {
+const makeRollup = Effect.fnUntraced(function*(options: RollupOptions, outside: Outside["run"], realScope: Scope.Scope) {
   const { blockTime, checkpointInterval, seed } = options
   // At this demand, the price of proving stays as it is.
   const demand = () => defaultModelLedger.price.target
@@ -140,10 +140,10 @@ const makeRollup = Effect.fnUntraced(function*(options: RollupOptions, outside: 
     Scope.provide(realScope),
     Effect.provide([NodeServices.layer, Logger.layer([])])
   )
-  const world = yield* Effect.orDie(outside.run(deploying))
+  const world = yield* Effect.orDie(outside(deploying))
   const { deployment } = world
   const { request } = httpProvider(world.url)
-  const anvil = (body: RpcRequest): Effect.Effect<unknown, ProviderError> => outside.run(request(body))
+  const anvil = (body: RpcRequest): Effect.Effect<unknown, ProviderError> => outside(request(body))
   const call = (method: string, ...params: Array<unknown>) => Effect.orDie(anvil({ method, params }))
   const from = l1Accounts.sequencer.address
   const send = (to: Address, data: Hex, value = 0n) => {
@@ -203,26 +203,36 @@ const makeRollup = Effect.fnUntraced(function*(options: RollupOptions, outside: 
   return { world, anvil, arrivals, postCheckpoint, tip, startNode } satisfies VirtualRollup
 })
 
-/** Runs a program on a fresh rollup. `outside` runs an effect in real time, while virtual time stands still. */
-export const withVirtualRollup = async <A>(
-  options: RollupOptions,
-  program: (rollup: VirtualRollup, outside: Outside["run"]) => Effect.Effect<A, unknown, Scope.Scope>,
-  logs: Layer.Layer<never> = Logger.layer([])
+interface Run {
+  readonly seed: string
+  /** The virtual time at the start. The deployment's blocks have the real time, and later blocks must not be older. */
+  readonly start: number
+  readonly logs: Layer.Layer<never>
+}
+
+/** `outside` runs an effect in real time, while virtual time stands still. `realScope` is for its resources. */
+export const inVirtualTime = async <A>(
+  { logs, seed, start }: Run,
+  program: (outside: Outside["run"], realScope: Scope.Scope) => Effect.Effect<A, unknown, Scope.Scope>
 ): Promise<A> => {
   const outside = new Outside()
   const realScope = Scope.makeUnsafe()
-  const whole = Effect.flatMap(makeRollup(options, outside, realScope), (rollup) => program(rollup, outside.run))
   try {
-    // The deployment's blocks have the real time, and later blocks must not be older.
-    const start = Date.now() + Duration.toMillis("1 hour")
-    const exit = await runVirtual(Effect.provide(Effect.scoped(whole), logs), {
-      seed: options.seed,
-      start,
-      outside: outside.done
-    })
+    const whole = Effect.provide(Effect.scoped(program(outside.run, realScope)), logs)
+    const exit = await runVirtual(whole, { seed, start, outside: outside.done })
     if (Exit.isFailure(exit)) throw Cause.squash(exit.cause)
     return exit.value
   } finally {
     await Effect.runPromise(Scope.close(realScope, Exit.void))
   }
 }
+
+/** Runs a program on a fresh rollup. */
+export const withVirtualRollup = <A>(
+  options: RollupOptions,
+  program: (rollup: VirtualRollup, outside: Outside["run"]) => Effect.Effect<A, unknown, Scope.Scope>,
+  logs: Layer.Layer<never> = Logger.layer([])
+): Promise<A> =>
+  inVirtualTime({ seed: options.seed, start: Date.now() + Duration.toMillis("1 hour"), logs }, (outside, realScope) => {
+    return Effect.flatMap(makeRollup(options, outside, realScope), (rollup) => program(rollup, outside))
+  })
