@@ -14,6 +14,18 @@ const size = (name: string, minutes: number, include: Array<string>, exclude: Ar
 /** The one test of a whole devnet that `npm test` runs. */
 const devnet = "test/e2e/devnet.test.ts"
 
+/** CI has no time for these. They build Rust for over 20 minutes, or run a whole chain in real time. */
+const manual = [
+  "test/e2e/{evm,op-stack,sp1}/*.long.test.ts",
+  "test/**/{chain,CometBft,Lifecycle,NewGenesis,Page,Tour}.long.test.ts"
+]
+
+/** Runs one file at a time, after the other projects. Beside other tests, a whole chain times out. */
+const alone = ({ test }: TestProjectInlineConfiguration): TestProjectInlineConfiguration => ({
+  extends: true,
+  test: { ...test, maxWorkers: 1, sequence: { groupOrder: 1 } }
+})
+
 export default defineConfig({
   // The examples import the package's entry points.
   resolve: { tsconfigPaths: true },
@@ -24,7 +36,8 @@ export default defineConfig({
       size("quick", 5, ["test/**/*.test.ts"], ["**/*.{slow,heavy,long}.test.ts", devnet]),
       size("slow", 15, ["test/**/*.slow.test.ts", "examples/testing/*.test.ts"]),
       size("heavy", 30, ["test/**/*.heavy.test.ts"]),
-      size("long", 30, ["test/**/*.long.test.ts"])
+      size("long", 30, ["test/**/*.long.test.ts"], manual),
+      alone(size("manual", 30, manual))
     ],
     // A file gets a tag by a line like `// @module-tag postgres`, and a single test by its option `tags`.
     tags: [

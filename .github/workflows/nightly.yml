@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: [.ci/run slow heavy, .ci/run long, npm ci --prefix site && npm run build --prefix site]
+        command: [.ci/run slow heavy, .ci/run long, .ci/run manual, npm ci --prefix site && npm run build --prefix site]
     steps:
       - uses: actions/checkout@v5
         with:

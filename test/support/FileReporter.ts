@@ -1,4 +1,7 @@
-/** Writes each test file's outcome for `outcomes.ts`. Vitest's JSON report lacks the setup's time, and errors outside tests. */
+/**
+ * Prints the progress of a run, and writes each test file's outcome for `outcomes.ts`. Vitest's JSON report lacks the
+ * setup's time, and errors outside tests.
+ */
 import { renameSync, writeFileSync } from "node:fs"
 import type { Reporter, SerializedError, TestModule } from "vitest/node"
 
@@ -10,8 +13,8 @@ export interface Outcome {
   readonly skipped?: number
   /** With imports and hooks. */
   readonly seconds?: number
-  /** Seconds of CPU, if `due/Runner.ts` has run the file. */
-  readonly cpu?: number
+  /** What the run has printed so far about tools that this machine lacks. */
+  readonly missing?: ReadonlyArray<string>
   /** It runs in real time, and all its failures are time-outs, which a busy machine can cause. */
   readonly earnsSecondTry?: boolean
 }
@@ -44,10 +47,12 @@ const outcomeOf = (file: TestModule): Outcome => {
     ],
     skipped: tests("skipped").length,
     seconds: (collectDuration + duration) / 1_000,
-    cpu: file.meta().cpu,
     earnsSecondTry: isRealTime && errors.length > 0 && errors.every(isTimeOut)
   }
 }
+
+/** How tests say that they lack a tool, as `go.ts` does. */
+const saysMissing = /\b(?:is|are) not installed, so |(?:tested|built), because /
 
 /** A file that was not started has neither tests nor errors. */
 const hasEnded = (file: TestModule): boolean => file.children.size + file.errors().length > 0 && !["queued", "pending"].includes(file.state())
@@ -58,25 +63,56 @@ const write = (outcomes: ReadonlyArray<Outcome>): void => {
   renameSync(`${report}.tmp`, report)
 }
 
+/** A run prints at most so many lines of progress. */
+const progressLines = 20
+
 /** Writes the report after each file and each failure, because a run may be stopped at any time. */
 export default class FileReporter implements Reporter {
   readonly #soFar = new Map<string, Outcome>()
+  readonly #missing = new Set<string>()
+  #files = 0
+  #ended = 0
+
+  #write(...more: ReadonlyArray<Outcome>): void {
+    write([...this.#soFar.values(), ...more])
+  }
 
   #note(file: TestModule): void {
-    write([...this.#soFar.set(file.moduleId, outcomeOf(file)).values()])
+    this.#soFar.set(file.moduleId, { ...outcomeOf(file), missing: [...this.#missing] })
+  }
+
+  #showProgress(): void {
+    const step = Math.ceil(this.#files / progressLines)
+    if (++this.#ended % step !== 0 && this.#ended !== this.#files) return
+    const failed = [...this.#soFar.values()].filter(({ failures }) => failures.length > 0).length
+    const time = (performance.now() / 1_000).toFixed(0).padStart(6)
+    console.log(`${time} s  ${this.#ended} of ${this.#files} test files${failed > 0 ? `, ${failed} failed` : ""}`)
+  }
+
+  onTestRunStart: Reporter["onTestRunStart"] = (specifications) => {
+    this.#files = specifications.length
+  }
+
+  /** The output of passing files is hidden, so the summary repeats why they skip tests. */
+  onUserConsoleLog: Reporter["onUserConsoleLog"] = ({ content }) => {
+    for (const line of content.split("\n")) if (saysMissing.test(line)) this.#missing.add(line)
   }
 
   onTestCaseResult: Reporter["onTestCaseResult"] = (test) => {
-    if (test.result().state === "failed") this.#note(test.module)
+    if (test.result().state !== "failed") return
+    this.#note(test.module)
+    this.#write()
   }
 
   onTestModuleEnd: Reporter["onTestModuleEnd"] = (file) => {
-    if (hasEnded(file)) this.#note(file)
+    if (!hasEnded(file)) return
+    this.#note(file)
+    this.#write()
+    this.#showProgress()
   }
 
   onTestRunEnd: Reporter["onTestRunEnd"] = (files, errors) => {
-    const stray = errors.map((error) => ({ name: "vitest", passed: 0, failures: [explain("outside any test", error)] }))
-    for (const file of files.filter(hasEnded)) this.#soFar.set(file.moduleId, outcomeOf(file))
-    write([...this.#soFar.values(), ...stray])
+    for (const file of files.filter(hasEnded)) this.#note(file)
+    this.#write(...errors.map((error) => ({ name: "vitest", passed: 0, failures: [explain("outside any test", error)] })))
   }
 }

@@ -45,9 +45,9 @@ const benchPart = (name: string): readonly [string, Part] => {
 
 const parts: Readonly<Record<string, Part>> = {
   test: [25, "test"],
-  slow: [60, "slow"],
+  slow: [90, "slow"],
   heavy: [240, "heavy"],
-  long: [120, "long"],
+  long: [600, "long"],
   contracts: [20, "contracts"],
   fuzz: [180, "fuzz", "--", "--cases", "100000"],
   attacks: [30, "attacks"],

@@ -13,21 +13,28 @@ export const hasFailed = ({ failures }: Outcome) => failures.length > 0
 
 const week = 7 * 86_400_000
 
-/** A file that has not finished at `endsAt` has no outcome. */
-export const vitest = async (args: ReadonlyArray<string>, env = {}, endsAt = Infinity): Promise<ReadonlyArray<Outcome>> => {
+/** Only failures print their output. A file that has not finished at `endsAt` has no outcome. */
+const vitest = async (args: ReadonlyArray<string>, endsAt: number): Promise<ReadonlyArray<Outcome>> => {
   const report = join(buildFolder, `tests-${process.pid}.json`)
-  const reporters = ["--reporter=default", `--reporter=${join(import.meta.dirname, "FileReporter.ts")}`]
+  const reporters = ["--reporter=minimal", `--reporter=${join(import.meta.dirname, "FileReporter.ts")}`]
   const limit = Math.min(Math.max(endsAt - Date.now(), 0), week)
   mkdirSync(buildFolder, { recursive: true })
-  const ending = await runWithin(limit, binary("vitest"), ["run", ...reporters, ...args], { ...env, LIGNUM_TEST_REPORT: report })
+  const ending = await runWithin(limit, binary("vitest"), ["run", ...reporters, ...args], { LIGNUM_TEST_REPORT: report })
   const files = existsSync(report) ? JSON.parse(readFileSync(report, "utf8")) : []
   rmSync(report, { force: true })
   if (ending === "interrupted") process.exit(130)
   return ending !== "failed" || files.some(hasFailed) ? files : [...files, broken("vitest")]
 }
 
+/** Runs the files that `filters` select. A second try has the machine, and a new process, for itself. */
+export const withSecondTries = async (filters: ReadonlyArray<string>, flags: ReadonlyArray<string>, endsAt = Infinity) => {
+  const first = await vitest([...flags, ...filters], endsAt)
+  const retried = first.filter(({ earnsSecondTry }) => earnsSecondTry).map(({ name }) => name)
+  return { first, second: retried.length > 0 ? await vitest([...flags, "--maxWorkers=1", ...retried], endsAt) : [] }
+}
+
 /** A failure stands unless its file has finished a second try. */
-export const afterSecondTries = (first: ReadonlyArray<Outcome>, second: ReadonlyArray<Outcome>): ReadonlyArray<Outcome> => [
+const afterSecondTries = (first: ReadonlyArray<Outcome>, second: ReadonlyArray<Outcome>): ReadonlyArray<Outcome> => [
   ...first.filter((file) => !file.earnsSecondTry || !second.some(({ name }) => name === file.name)),
   ...second
 ]
@@ -43,7 +50,9 @@ export const sumUp = (first: ReadonlyArray<Outcome>, second: ReadonlyArray<Outco
   const failures = outcomes.flatMap((each) => each.failures)
   list("The slowest files, with their setup", slowest.slice(0, 30).map(withTime))
   list("These files skipped tests", skipping.map(({ name, skipped }) => `${name}: ${skipped}`))
-  if (skipping.length > 0) list("This machine skips these tags", needs.flatMap(({ missing, tag }) => missing ? `${tag}: ${missing}` : []))
+  const lacking = needs.flatMap(({ missing, tag }) => missing ? `The tag ${tag}: ${missing}` : [])
+  const reasons = new Set([...lacking, ...outcomes.flatMap(({ missing = [] }) => missing)])
+  if (skipping.length > 0) list("What this machine lacks", [...reasons])
   list("These tests needed a second try", first.flatMap((each) => each.earnsSecondTry ? each.failures : []))
   list("These tests failed", failures)
   console.log(`\n${outcomes.reduce((sum, { passed }) => sum + passed, 0)} passed, ${failures.length} failed`)

@@ -5,17 +5,17 @@
 import { spawn } from "node:child_process"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 import type { Outcome } from "./FileReporter.ts"
-import { binary, broken, list, sumUp, vitest, withTime } from "./outcomes.ts"
+import { binary, broken, hasFailed, sumUp, withSecondTries } from "./outcomes.ts"
 
-/** A command's output comes at its end, so that the lines of two commands stay apart. */
+/** Only a command that fails prints its output. That comes at its end, so that the lines of two commands stay apart. */
 const run = (command: string, args: ReadonlyArray<string>, env = {}) =>
   new Promise<{ readonly succeeded: boolean; readonly output: string }>((resolve) => {
-    const child = spawn(command, args, { cwd: packageRoot, env: { ...process.env, ...env }, stdio: ["ignore", "pipe", "inherit"] })
+    const child = spawn(command, args, { cwd: packageRoot, env: { ...process.env, ...env }, stdio: ["ignore", "pipe", "pipe"] })
     let output = ""
-    child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()))
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (output += chunk.toString()))
     child.once("error", (error) => console.error(error.message))
     child.once("close", (code) => {
-      process.stdout.write(output)
+      if (code !== 0) process.stdout.write(output)
       resolve({ succeeded: code === 0, output })
     })
   })
@@ -44,7 +44,7 @@ const checks = {
   contracts: forge
 }
 const usual = [...Object.keys(checks), "devnet", "quick"]
-const steps = [...usual, "slow", "heavy", "long"]
+const steps = [...usual, "slow", "heavy", "long", "manual"]
 
 const words = process.argv.slice(2).flatMap((word) => word === "usual" ? usual : word)
 const named = words.filter((word) => steps.includes(word))
@@ -55,30 +55,27 @@ if (named.every((step) => step in checks) && paths.length > 0 && !paths[0].inclu
   process.exit(2)
 }
 const namedSizes = ["slow", "heavy", "long"].filter((size) => paths.some((path) => path.includes(`.${size}`)))
+if (namedSizes.includes("long")) namedSizes.push("manual")
 const byDefault = paths.length > 0 ? ["devnet", "quick", ...namedSizes] : usual
 const wanted = named.length > 0 ? named : byDefault
 const projects = wanted.filter((step) => !(step in checks))
 
-const times: Array<{ readonly name: string; readonly seconds: number }> = []
-const timed = async <A>(name: string, step: (name: string) => Promise<A>): Promise<A> => {
+const runCheck = async (name: string): Promise<Outcome> => {
   const start = performance.now()
-  const result = await step(name)
-  times.push({ name, seconds: (performance.now() - start) / 1_000 })
-  return result
+  const outcome = await checks[name](name)
+  const seconds = ((performance.now() - start) / 1_000).toFixed(0).padStart(6)
+  console.log(`${seconds} s  ${name}: ${hasFailed(outcome) ? "FAILED" : "passed"}`)
+  return outcome
 }
 
-const runChecks = (names: ReadonlyArray<string>) => Promise.all(names.map((name) => timed(name, checks[name])))
-const runProjects = () => timed(projects.join(", "), () => vitest([...projects.map((name) => `--project=${name}`), ...paths]))
+const runChecks = (names: ReadonlyArray<string>) => Promise.all(names.map(runCheck))
 
 // The static checks come first, because beside them the first test files would look slow.
 const statics = await runChecks(wanted.filter((step) => step in checks && step !== "contracts"))
-const tests = await Promise.all([runChecks(wanted.filter((step) => step === "contracts")), projects.length > 0 ? runProjects() : []])
-const first = [...statics, ...tests.flat()]
-
-// A second try has the machine, and a new process, for itself.
-const retried = first.filter(({ earnsSecondTry }) => earnsSecondTry)
-const second = retried.length === 0 ? [] : await timed("second tries", () => vitest(["--maxWorkers=1", ...retried.map(({ name }) => name)]))
+const [contracts, { first, second }] = await Promise.all([
+  runChecks(wanted.filter((step) => step === "contracts")),
+  projects.length > 0 ? withSecondTries([...projects.map((name) => `--project=${name}`), ...paths], []) : { first: [], second: [] }
+])
 
 console.log("\n== Summary")
-list("The steps, of which some run side by side", times.map(withTime))
-sumUp(first, second)
+sumUp([...statics, ...contracts, ...first], second)
