@@ -110,10 +110,6 @@ export class HostSession {
     return { name: this.name, session: this.session, can: this.can, draining: this.draining, expiry: this.needs.expiry }
   }
 
-  get holdsAny(): boolean {
-    return this.held.size > 0
-  }
-
   get running(): ReadonlyArray<Progress> {
     return [...this.progress.values()]
   }
