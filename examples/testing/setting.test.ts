@@ -1,15 +1,11 @@
 /**
  * How lignum's provers settle a rollup, as six tests. The nodes are real. L1, the ledger, the network and the proofs are
- * models, so hours pass in seconds.
+ * models, so hours pass in seconds. That can exceed vitest's default time limit, so each test has its own.
  */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { TestRollup } from "lignum/testing"
-import { vi } from "vitest"
-
-// Five virtual hours can take longer than vitest's five real seconds.
-vi.setConfig({ testTimeout: 300_000 })
 
 it.effect("provers merge each other's proofs", () =>
   Effect.gen(function*() {
@@ -25,7 +21,7 @@ it.effect("provers merge each other's proofs", () =>
     const credits = [yield* rollup.creditOf(alice), yield* rollup.creditOf(bob)]
     assert.isTrue(credits.every(({ leaf }) => leaf > 0n))
     assert.isTrue(credits.some(({ merge }) => merge > 0n))
-  }).pipe(Effect.provide(TestRollup.layer({ mergeTime: "20 seconds" }))))
+  }).pipe(Effect.provide(TestRollup.layer({ mergeTime: "20 seconds" }))), 120_000)
 
 it.effect("the first to L1 is paid", () =>
   Effect.gen(function*() {
@@ -42,7 +38,7 @@ it.effect("the first to L1 is paid", () =>
     assert.isTrue((yield* rollup.creditOf(first)).submission > 0n)
     assert.strictEqual((yield* rollup.creditOf(second)).submission, 0n)
     assert.isTrue((yield* rollup.creditOf(second)).leaf > 0n, "the proofs of the second are paid all the same")
-  }).pipe(Effect.provide(TestRollup.layer())))
+  }).pipe(Effect.provide(TestRollup.layer())), 120_000)
 
 it.effect("turns begin after five idle hours, and not before", () =>
   Effect.gen(function*() {
@@ -58,7 +54,7 @@ it.effect("turns begin after five idle hours, and not before", () =>
     assert.strictEqual((yield* rollup.turn)?.holder, alice.account)
     assert.strictEqual(yield* rollup.tip, 4)
     assert.isTrue((yield* rollup.creditOf(alice)).bounty > 0n)
-  }).pipe(Effect.provide(TestRollup.layer())))
+  }).pipe(Effect.provide(TestRollup.layer())), 120_000)
 
 it.effect("a redundant proof is paid within the hour, and not after", () =>
   Effect.gen(function*() {
@@ -79,7 +75,7 @@ it.effect("a redundant proof is paid within the hour, and not after", () =>
 
     assert.isTrue((yield* paidAfter(55)) > 0n)
     assert.strictEqual(yield* paidAfter(62), 0n)
-  }))
+  }), 120_000)
 
 it.effect("active provers raise the price", () =>
   Effect.gen(function*() {
@@ -101,7 +97,7 @@ it.effect("active provers raise the price", () =>
     // L1 counts a prover's flag only after it has paid that prover in three updates.
     assert.deepStrictEqual(yield* Effect.replicateEffect(nextPrice, 3), [before, before, before])
     assert.strictEqual(yield* nextPrice, before * 5n / 4n)
-  }).pipe(Effect.provide(TestRollup.layer())))
+  }).pipe(Effect.provide(TestRollup.layer())), 120_000)
 
 it.effect("a crashed role restarts and loses nothing", () =>
   Effect.gen(function*() {
@@ -119,4 +115,4 @@ it.effect("a crashed role restarts and loses nothing", () =>
     const { node } = yield* alice.status
     assert.deepInclude(node.roles.find(({ name }) => name === "tree-planner"), { state: "running", restarts: 1 })
     assert.deepStrictEqual(yield* alice.alarms, [])
-  }).pipe(Effect.provide(TestRollup.layer())))
+  }).pipe(Effect.provide(TestRollup.layer())), 120_000)

@@ -63,7 +63,7 @@ describe("the npm package", () => {
   it("names every package that it imports as a dependency", () => {
     const optional = Object.keys(manifest["optionalDependencies"]!).filter((name) => ownOptional.test(name))
     // Only a checkout builds the node's page, with vite.
-    const known = new Set([...Object.keys(manifest["dependencies"]!), ...optional, ...builtinModules, "vite"])
+    const known = new Set([...Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies }), ...optional, ...builtinModules, "vite"])
     const imported = new Set(
       globSync(join(installed, "dist", "**", "*.js")).flatMap((file) =>
         [...readFileSync(file, "utf8").matchAll(/^(?:import|export) .*from "([^."][^"]*)"|\bimport\("([^."][^"]*)"\)/gm)].map(([, name, dynamic]) =>
@@ -81,7 +81,7 @@ describe("the npm package", () => {
       readonly packages: Readonly<Record<string, { readonly dev?: boolean; readonly peerDependencies?: Readonly<Record<string, string>> }>>
     }
     const sharing = Object.entries(packages).flatMap(([place, { dev, peerDependencies }]) =>
-      dev !== true && peerDependencies?.["effect"] !== undefined ? [place.replace("node_modules/", "")] : []
+      place !== "" && dev !== true && peerDependencies?.["effect"] !== undefined ? [place.replace("node_modules/", "")] : []
     )
     assert.isNotEmpty(sharing)
     assert.deepStrictEqual(sharing.filter((name) => manifest["dependencies"]?.[name] === undefined), [])
@@ -112,7 +112,8 @@ describe("the npm package", () => {
 
   it("has the licences of the packages in the command's bundle", () => {
     const text = readFileSync(join(installed, "dist", "command", "LICENSES.txt"), "utf8")
-    for (const name of ["effect", "viem", "libp2p"]) assert.include(text, `== ${name} ${manifest["dependencies"]![name]}`)
+    const versions = { ...manifest.dependencies, ...manifest.devDependencies }
+    for (const name of ["effect", "viem", "libp2p"]) assert.include(text, `== ${name} ${versions[name]}`)
     for (const words of ["Permission is hereby granted", "END OF TERMS AND CONDITIONS"]) assert.include(text, words)
     const licences = new Set(Array.from(text.matchAll(/^== .*\((.*)\)$/gm), ([, licence]) => licence))
     assert.includeMembers(["Apache-2.0", "Apache-2.0 OR MIT", "ISC", "MIT"], [...licences], "is the new licence compatible with the GPL?")

@@ -13,7 +13,8 @@ export class BinaryMissing extends Schema.TaggedError<BinaryMissing>()("BinaryMi
   variable: Schema.String
 }) {
   override get message() {
-    return `${this.binary} was not found: run \`npm ci\` without --omit=optional, or set ${this.variable} to its path`
+    return `${this.binary} was not found: install lignum's full package without --omit=optional, ` +
+      `or install Foundry and set ${this.variable} to the program's path`
   }
 }
 

@@ -3,7 +3,7 @@
  */
 
 export const bbMissing = "the optional package @aztec/bb.js is not installed, or has no program for this platform: " +
-  "install lignum without --omit=optional, on Linux or macOS with x64 or arm64"
+  "install lignum's full package without --omit=optional, on Linux or macOS with x64 or arm64"
 
 /** The path of `bb`, or null if there is none. */
 export const findBbBinary = async (): Promise<string | null> => {

@@ -27,7 +27,7 @@ const followed = {
   "ops/README.md": "test/e2e/guides/Service.heavy.test.ts"
 }
 
-const tarball = `./lignum-${manifest.version}.tgz`
+const [tarball, lean] = ["lignum", "lignum-lean"].map((name) => `./${name}-${manifest.version}.tgz`)
 
 /** The commands of the other guides, by what runs them. */
 const listed = {
@@ -46,7 +46,8 @@ const listed = {
       "npm rebuild",
       "npx lignum --version",
       "lignum --version"
-    ]
+    ],
+    "run by test/e2e/install/library.heavy.test.ts": [`npm install ${lean}`]
   },
   "docs/prover/containers.md": {
     "NOT RUN: they need Docker or Kubernetes. test/e2e/containers runs the programs as the files in ops/ state them": [
@@ -136,7 +137,8 @@ const commandsIn = (page) => shellBlocksOf(page).flatMap(({ text }) => commandsO
 describe("the guides", () => {
   it("the README's test is one that runs", () => {
     const [{ text }] = blocksIn(textOf("README.md")).filter(({ language }) => language === "ts")
-    expect(textOf("examples/testing/setting.test.ts")).toContain(text)
+    const [imports, ...test] = text.split("\n\n")
+    for (const part of [imports, test.join("\n\n")]) expect(textOf("examples/testing/setting.test.ts")).toContain(part)
   })
 
   it.each(Object.entries(followed))("%s has its commands where %s finds them", (guide, test) => {

@@ -1,0 +1,100 @@
+// @module-tag realtime
+/** An Effect project outside the checkout adds lignum, and pastes the README's test and the manual's programs. */
+import { assert, beforeAll, describe, it } from "@effect/vitest"
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { dirname, join } from "node:path"
+import manifest from "../../../package.json" with { type: "json" }
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { blocksIn, textOf } from "../documents/pages.ts"
+import { expectSettlement, libraryPrograms, packClone, shellIn } from "./user.ts"
+
+const pnpmVersion = "12.31.0"
+
+/** The oldest and the newest Effect of the peer range, each with its test runner. */
+const oldest = { effect: "4.1.0", "@effect/vitest": manifest.devDependencies["@effect/vitest"] }
+const newest = { effect: manifest.devDependencies.effect, "@effect/vitest": manifest.devDependencies.effect }
+
+const folder = mkdtempSync(join(tmpdir(), "lignum-library-"))
+const programs = [join(folder, "tools", "node_modules", ".bin"), join(packageRoot, "node_modules", `node-linux-${process.arch}`, "bin")]
+
+const blockOf = (page, language) => blocksIn(textOf(page)).find((block) => block.language === language).text
+
+beforeAll(async () => {
+  const clone = join(folder, "clone")
+  await packClone(clone)
+  await shellIn(clone, { programs: [dirname(process.execPath)] }).run("node packaging/packLean.ts")
+  await shellIn(join(folder, "tools")).run(`npm install --prefix . pnpm@${pnpmVersion}`)
+  return () => rmSync(folder, { recursive: true })
+})
+
+describe.each([
+  { manager: "npm", tarball: "lignum-lean", versions: oldest },
+  { manager: "npm", tarball: "lignum-lean", versions: newest },
+  { manager: "pnpm", tarball: "lignum-lean", versions: oldest },
+  { manager: "pnpm", tarball: "lignum-lean", versions: newest },
+  { manager: "npm", tarball: "lignum", versions: oldest },
+  { manager: "pnpm", tarball: "lignum", versions: newest }
+])("$tarball with $manager and Effect $versions.effect", ({ manager, tarball, versions }) => {
+  const project = join(folder, `${tarball}-${manager}-${versions.effect}`)
+  const shell = shellIn(project, { programs, env: { pnpm_config_store_dir: join(folder, "store") } })
+  const megabytes = async () => parseInt(await shell.run("du --summarize --block-size=1MB node_modules"))
+  const isLean = tarball === "lignum-lean"
+  let added
+
+  beforeAll(async () => {
+    const tools = ["vitest", "typescript", "@types/node"].map((name) => [name, manifest.devDependencies[name]])
+    const dependencies = { ...versions, ...Object.fromEntries(tools) }
+    writeFileSync(join(project, "package.json"), JSON.stringify({ private: true, type: "module", dependencies }))
+    if (!isLean) writeFileSync(join(project, "pnpm-workspace.yaml"), blockOf("docs/start/install.md", "yaml"))
+    await shell.run(`${manager} install`)
+    const before = await megabytes()
+    await shell.run(`${manager} add ../clone/${tarball}-${manifest.version}.tgz viem@${manifest.dependencies.viem}`)
+    added = await megabytes() - before
+    console.log(`${tarball} with ${manager} adds ${added} MB`)
+    return () => rmSync(project, { recursive: true })
+  })
+
+  it("has one Effect, with which the programs type-check and the tests pass", async () => {
+    const copies = "find node_modules -path '*/node_modules/effect/package.json' -o -path node_modules/effect/package.json"
+    assert.strictEqual(await shell.run(`${copies} | xargs grep --no-filename '^  "version"' | xargs`), `version: ${versions.effect},`)
+
+    const [node, tool, start, test, reader] = libraryPrograms()
+    const files = {
+      "prover.mts": node,
+      "follow.mts": tool,
+      "start.mts": start,
+      "settled.mts": reader,
+      "strategy.mts": blockOf("docs/start/strategy.md", "ts"),
+      "manual.test.mts": test,
+      "readme.test.ts": blockOf("README.md", "ts"),
+      "tsconfig.json": blockOf("docs/start/library.md", "json")
+    }
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text)
+    await shell.run("node_modules/.bin/tsc --checkers 1")
+    await shell.run("node_modules/.bin/vitest run --no-isolate --maxWorkers=1 --no-color | tee log && grep -q 'Tests  2 passed' log")
+    assert.include((await shell.attempt("node prover.mts")).stderr, "join.json: the file does not exist")
+  })
+
+  if (!isLean) return
+
+  it("is small, and leaves the project's Node alone", async () => {
+    assert.isAtMost(added, 300)
+    assert.strictEqual(await shell.run("find node_modules -name 'node-linux-*' -o -name '@aztec*' -o -name '@noir-lang*' -o -name '@foundry-rs*'"), "")
+    await shell.run("test ! -e node_modules/.bin/node")
+  })
+
+  if (versions !== oldest) return
+
+  it("says what a missing part needs, and settles real proofs, whose workers use the project's Effect", async () => {
+    const lignum = "node_modules/.bin/lignum"
+    const noir = "--circuit node_modules/lignum/examples/counter/rules.nr --crs node_modules/lignum/circuits/crs"
+    for (const words of ["devnet --until-updates 1", "devnet --proof-system ultrahonk --development-crs", `keys build ${noir} --directory keys`]) {
+      const { code, stderr } = await shell.attempt(`${lignum} ${words}`)
+      assert.isAbove(code, 0)
+      assert.match(stderr, /install lignum's full package/)
+      assert.notMatch(stderr, /defect|^\s+at /m)
+    }
+    await expectSettlement(shell, `LIGNUM_ANVIL='${join(packageRoot, "node_modules", ".bin", "anvil")}' ${lignum}`)
+  })
+})
