@@ -106,6 +106,14 @@ groups:
           summary: "A step that the node repeats keeps failing. The alarm is blocking if that keeps a validator from making batches."
           description: "Fix what the failure names. The node keeps trying."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumStrategyFailing
+        expr: "lignum_condition{code=\"StrategyFailing\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The strategy function of a program that embeds the node has thrown, or has returned a job that it was not offered."
+          description: "Correct the function that your program passes as `strategy`, and restart the program. Until then, the node keeps calling it."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProverFailing
         expr: "lignum_condition{code=\"ProverFailing\",severity=\"warning\"} == 1"
         labels:

@@ -13,6 +13,7 @@ import { decodeNodeConfig, type NodeConfig } from "./node/NodeConfig.ts"
 import type { ProverService, StartedNode } from "./node/ProverService.ts"
 import { answerWith } from "./public/PublicAnswers.ts"
 import { type Line, NodeLost, type NodeRoles, rolesOver } from "./public/PublicRoles.ts"
+import { expectStrategy } from "./roles/planner/CheckedStrategy.ts"
 
 type Fields = typeof NodeConfig.Encoded
 
@@ -72,10 +73,11 @@ const lineTo = (failure: Effect.Effect<never, ProverFailed>, views: KeptViews): 
   }
 }
 
-const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem }: NodeOptions<E>) {
+const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem, ...others }: NodeOptions<E>) {
   yield* warnOfNode
   const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")
-  const options = proofSystem && { proofSystem: Layer.succeedContext(yield* Layer.build(proofSystem)) }
+  yield* expectStrategy(others, "`Prover.layer`")
+  const options = { ...others, ...proofSystem && { proofSystem: Layer.succeedContext(yield* Layer.build(proofSystem)) } }
   const running = yield* Scope.fork(yield* Effect.scope)
   const node = yield* startNode(config, options).pipe(
     Scope.provide(running),

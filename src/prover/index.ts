@@ -3,6 +3,7 @@
  * offers the roles of that node, or of a running one, as services.
  */
 export type { Quote } from "../domain/fees/Quote.ts"
+export type { CustomStrategy, OpenJob } from "../domain/planning/CustomStrategy.ts"
 export { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 export { runMain } from "../platform/process/RunMain.ts"
 export {

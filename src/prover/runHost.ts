@@ -11,6 +11,7 @@ import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { joinOperator } from "./cluster/OperatorHost.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
 import { ClusterConfig, HostRole, keyFolders, L1Config, ProvingConfig, readDatabaseUrl } from "./node/NodeConfig.ts"
+import { expectStrategy } from "./roles/planner/CheckedStrategy.ts"
 
 const JoiningHost = Schema.Struct({
   ...ClusterConfig.fields,
@@ -39,6 +40,7 @@ export type JoiningHost = typeof JoiningHost.Encoded
 export const runHost = Effect.fn("runHost")(
   function*<E = never>(host: JoiningHost, options: NodeOptions<E> = {}) {
     yield* warnOfNode
+    yield* expectStrategy(options, "`runHost`")
     const given = yield* decodeConfiguration(JoiningHost, "the settings of `runHost`")(host)
     const { failure } = yield* joinOperator({
       ...given,

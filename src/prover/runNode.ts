@@ -7,6 +7,7 @@ import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { readNodeConfig } from "./node/NodeConfig.ts"
 import { startNode } from "./Node.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
+import { expectStrategy } from "./roles/planner/CheckedStrategy.ts"
 
 /**
  * Runs a prover's node until it is interrupted. With a `cluster` section, it is the first host, and `runHost` adds others.
@@ -16,6 +17,7 @@ import type { NodeOptions } from "./node/buildNode.ts"
 export const runNode = Effect.fn("runNode")(
   function*<E = never>(path: string, options: NodeOptions<E> = {}) {
     yield* warnOfNode
+    yield* expectStrategy(options, "`runNode`")
     const { failure } = yield* startNode(yield* readNodeConfig(path), options)
     return yield* failure
   },

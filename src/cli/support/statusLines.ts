@@ -52,6 +52,7 @@ const provingLines = ({ chain, node, work }: NodeState, now: number): ReadonlyAr
     ...running.map((proof) => provingLine({ ...proof, kind: kindText(proof.kind, unit) }, hosts.length > 1, now)),
     ...idle === null ? [] : [dim(`${all - busy} of ${all} workers idle: ${asFarAsKnown(node, idle)}`)],
     ...hosts.flatMap(({ name, slowness }) => slowness ? [dim(`${name} seems ${slowness} times as slow as the fastest host, or more`)] : []),
+    ...work.hasCustomStrategy ? [dim("a program's strategy function chooses the work")] : [],
     // A node that proves every block has nothing to learn from it.
     ...share && share.proved < share.blocks ? [dim(explainShare(share, unit))] : [],
     ...share?.slow ? [yellow(explainSlowness(share.slow, unit))] : [],

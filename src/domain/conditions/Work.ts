@@ -58,6 +58,14 @@ export const workConditions = {
     message: ({ failure, step }, { self }) => `the ${self} cannot ${step}: ${failure}`,
     cure: (_, { self }) => `Fix what the failure names. The ${self} keeps trying.`
   }),
+  StrategyFailing: kind({
+    severity: "warning",
+    expires: "2 minutes",
+    meaning: "The strategy function of a program that embeds the node has thrown, or has returned a job that it was not offered.",
+    facts: { failure: Schema.String },
+    message: ({ failure }) => `the strategy function has failed, so the node has started none of its jobs: ${failure}`,
+    cure: () => "Correct the function that your program passes as `strategy`, and restart the program. Until then, the node keeps calling it."
+  }),
   ProverFailing: kind({
     severity: "blocking",
     meaning: "A host fails at every proof of one kind, such as merges. It gets jobs less and less often. That is only a warning while other hosts prove.",

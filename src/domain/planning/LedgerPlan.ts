@@ -7,6 +7,7 @@ import type { Address } from "../Hash.ts"
 import type { Proof } from "../Proof.ts"
 import type { Atom, MergeParts, Range } from "./Atom.ts"
 import type { Prices } from "./Buying.ts"
+import type { CustomStrategy } from "./CustomStrategy.ts"
 import type { UpdateRule } from "./Filling.ts"
 import type { HintRules } from "./Hint.ts"
 import type { LossAllowance } from "./LossAllowance.ts"
@@ -21,6 +22,8 @@ export interface LedgerPlannerSettings {
   /** This node's account. */
   readonly me: Address
   readonly strategy: StrategyName
+  /** Must return only jobs that it was given, each at most once. */
+  readonly customStrategy?: CustomStrategy | undefined
   /** Provers to expect before their first hint, for the lifetime of one hint. */
   readonly peers: ReadonlyArray<Member>
   readonly rules: HintRules

@@ -8,6 +8,7 @@ import type { PassedOver } from "./ReservationPrice.ts"
 import { turnQueue } from "../settling/TurnPlan.ts"
 import { type Atom, type AtomKey, atomKey, blockAtom, type BlockAtom, type Range } from "./Atom.ts"
 import type { Claim, Claims } from "./Claims.ts"
+import { type CustomChoice, withCustomChoice } from "./CustomStrategy.ts"
 import { defaultHintRules, type Hint, type HintRules } from "./Hint.ts"
 import { isMuchLater, type Job, nearEqual, type Workers } from "./Forecast.ts"
 import { LeftTasks } from "./LeftTasks.ts"
@@ -25,6 +26,8 @@ export interface PlannerSettings {
   /** This node and its number of concurrent proofs. */
   readonly me: Member
   readonly strategy: StrategyName
+  /** A program's own choice among the jobs that the strategy has judged. */
+  readonly custom?: CustomChoice | undefined
   /** The most blocks in a merged proof; 0 if the proof system does not merge. */
   readonly mergeUpTo: number
   /** The most blocks that one proof adds to another; 0, the default, if only two proofs can be merged. */
@@ -95,7 +98,8 @@ export class Planner<P extends Piece> {
   constructor(settings: PlannerSettings, tip: number, now: number) {
     this.#settings = settings
     this.#capacity = settings.me.capacity
-    this.#strategy = strategies[settings.strategy]
+    const configured = strategies[settings.strategy]
+    this.#strategy = settings.custom === undefined ? configured : withCustomChoice(configured, settings.custom)
     this.#rules = settings.rules ?? defaultHintRules
     this.#left = new LeftTasks(this.#rules.grace)
     this.#peers = new Peers(settings.me, settings.peers ?? [], this.#rules, {
@@ -402,6 +406,7 @@ export class Planner<P extends Piece> {
     const { grace } = this.#rules
     if (this.#isPaidFor(running, now)) return false
     const isAsGood = ({ endsAt, prover }: Claim): boolean => {
+      if (reason._tag === "Chosen" && reason.against.includes(prover)) return false
       if (this.#settings.isPreferred?.(atom, prover, now)) return true
       // A prover's easiest block ends first, so its first proof makes it seem faster than it is.
       if (reason._tag === "Helps" && reason.overtakes && reason.holder === prover) return false

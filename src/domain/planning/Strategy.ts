@@ -35,6 +35,10 @@ export const Reason = Schema.TaggedUnion({
   Turn: {},
   /** Taken: L1 assigns it to this node (RW-13), or this node leads its run (ST-12). */
   Own: {},
+  /** Taken: a program's function chose it, although the configured strategy would not. These peers had claimed it. */
+  Chosen: { against: Schema.Array(Address) },
+  /** Skipped: the configured strategy would take it, but a program's function did not choose it. */
+  NotChosen: {},
   /** Skipped: L1 assigns it to another prover, which has time until then (RW-13). */
   AssignedTo: { assignee: Address, until: Schema.Finite },
   /** Skipped until then, because another prover leads its run (OC-6). */
@@ -78,6 +82,10 @@ export const explain = (reason: Reason): string => {
       return "it is proven once more for the redundancy share"
     case "Own":
       return "L1 assigns it to this node"
+    case "Chosen":
+      return "the strategy function chose it"
+    case "NotChosen":
+      return "the strategy function did not choose it"
     case "AssignedTo":
       return `L1 assigns it to ${reason.assignee}, and would not pay this node its fees`
     case "LedBy":

@@ -79,6 +79,7 @@ const cures = {
   buying: "Raise `buying.dailyBudget` if it is spent. " +
     "Set `work.unblockAtLoss` to take a loss that the pay behind this proof covers, within " +
     "`work.lossAllowance`, or `buying.atLoss` to take any loss.",
+  strategy: "Change your program's strategy function, so that it also returns this job when no other prover starts it.",
   raise: "Too few provers flag. The node settles again before turns begin. If `flagging.provingCost` is too high, lower it.",
   ledger: "Check that `ledger` in the configuration names a ledger that is in sync.",
   transaction: "Look up the node's account on L1, and check the L1 providers and the limits in `settling`.",
@@ -136,6 +137,7 @@ const forProof = (facts: WaitFacts): Awaited => {
   const why = planner.next.find(({ from, to }) => from === tip && to === block)?.reason
   if (why?._tag === "DoesNotPay") return awaited("price", limits.others, `${lacking}: ${explain(why)}`, cures.price)
   if (why?._tag === "NotBought") return awaited("buying", limits.others, `${lacking}: ${explain(why)}`, cures.buying)
+  if (why?._tag === "NotChosen") return awaited("strategy", limits.others, `${lacking}: ${explain(why)}`, cures.strategy)
   if (why?._tag === "AssignedTo" || why?._tag === "LedBy" || why?._tag === "StandsBack") {
     // That wait ends by itself.
     const allowed = facts.now < why.until + limits.node ? Infinity : limits.node

@@ -4,6 +4,7 @@
 import { Context, type Duration, Effect, Exit, Layer, Option, Redacted, Ref, Schema, Scope, Stream, Struct, SubscriptionRef } from "effect"
 import { keccak256, stringToHex } from "viem/utils"
 import { defaulting } from "../../domain/Defaulting.ts"
+import type { CustomStrategy } from "../../domain/planning/CustomStrategy.ts"
 import { complete } from "../../platform/config/ConfigurationFields.ts"
 import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
 import type { Supervisor } from "../../platform/process/Supervisor.ts"
@@ -22,6 +23,7 @@ import { type NodeLost, type NodeRoles, rolesOver } from "../../prover/public/Pu
 import { openLine, usualPatience } from "../../prover/public/RemoteLine.ts"
 import { AuditorOptions } from "../../prover/roles/auditor/RewardAuditor.ts"
 import { FeeOptions } from "../../prover/roles/fees/FeeController.ts"
+import { StrategyOption } from "../../prover/roles/planner/CheckedStrategy.ts"
 import { PlannerOptions } from "../../prover/roles/planner/TreePlanner.ts"
 import { SettlerOptions } from "../../prover/roles/settler/Settler.ts"
 import { type RoleName, roleNames, RoleTransport } from "../../prover/rpc/RoleTransport.ts"
@@ -65,6 +67,8 @@ export interface TestProverOptions<E = never> extends Pick<ProverConfig, "work" 
    * rollup's. If the rollup was given none, L1 verifies with the first system that had the same `id` and `verifyingKeys`.
    */
   readonly proofSystem?: Layer.Layer<ProofSystem, E>
+  /** Chooses which proofs the node starts. */
+  readonly strategy?: CustomStrategy
 }
 
 const Decisions = Schema.Struct({
@@ -72,7 +76,8 @@ const Decisions = Schema.Struct({
   workers: ProvingConfig.fields.workers,
   registered: defaulting(Schema.Boolean, true),
   provingTime: Schema.optional(Schema.Unknown),
-  proofSystem: SystemOption
+  proofSystem: SystemOption,
+  strategy: StrategyOption
 })
 
 const L1Decisions = Schema.Struct(Struct.pick(L1Config.fields, ["pollInterval", "confirmations"]))

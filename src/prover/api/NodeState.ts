@@ -109,6 +109,8 @@ export const WorkSection = Schema.Struct({
   quarantined: Schema.Int,
   /** This node's part of the work. Absent until it has seen ten blocks proven. */
   share: Schema.optionalKey(WorkShare),
+  /** Whether the host that plans has a program's strategy function. Absent if that host is older than the function. */
+  hasCustomStrategy: Schema.optionalKey(Schema.Boolean),
   /** Why a worker is idle, or `null` while all are busy. */
   idle: Schema.NullOr(Schema.String)
 }).annotate({ identifier: "WorkSection" })

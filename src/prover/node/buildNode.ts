@@ -26,6 +26,7 @@ import { L1Client, lastingClient } from "../../chains/l1/L1Client.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
 import { layerMovingLedger } from "../../chains/ledger/MovingLedger.ts"
 import { toAddress } from "../../domain/Hash.ts"
+import type { CustomStrategy } from "../../domain/planning/CustomStrategy.ts"
 import { type Address, provideSecret } from "../../platform/net/SecureSocket.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { type HeightOf, heightsFrom } from "../../chains/ledger/Heights.ts"
@@ -70,6 +71,8 @@ import { CurrentSpeaker } from "../../platform/telemetry/Speaker.ts"
 export interface NodeOptions<E = never> {
   /** A proof system of the rollup's own, beside those of the configured keys. */
   readonly proofSystem?: Layer.Layer<ProofSystem, E>
+  /** Chooses which proofs the node starts. In a cluster, give it to every control host, because any of them may plan. */
+  readonly strategy?: CustomStrategy
 }
 
 export interface NodePlan<E = never> extends NodeOptions<E> {
@@ -169,7 +172,7 @@ const probesOf = <E>({ addresses, operator: { gossip, l1, peerKey } }: NodePlan<
 
 /** Builds what the control roles need. */
 const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment: Deployment, signer: Signer, mergeWork: boolean) {
-  const { addresses, operator, sharesAccount } = plan
+  const { addresses, operator, sharesAccount, strategy } = plan
   const { api, l1, quotePort } = operator
   const chainId = BigInt(deployment.chainId)
   const costs = costsOf(operator)
@@ -178,7 +181,7 @@ const openControl = Effect.fnUntraced(function*<E>(plan: NodePlan<E>, deployment
   const gossip = yield* peersPort(operator, deployment, signer, sharesAccount ? "the proof exchange" : "the node", bootstrap)
   const ports = Context.merge(
     yield* Layer.build(Layer.merge(l1Port(l1, deployment, signer.account), layerMovingLedger(ledgerUrls(addresses)))),
-    roleSettings(operator, costs, yield* makeL1GasPrice(yield* L1Client), mergeWork)
+    roleSettings({ ...operator, strategy }, costs, yield* makeL1GasPrice(yield* L1Client), mergeWork)
   )
   /** Serves the node's page and API. `parts` and `reprice` reach the roles wherever they run. */
   const serve = Effect.fnUntraced(function*(port: ApiPort, parts: NodeParts, reprice: Reprice) {

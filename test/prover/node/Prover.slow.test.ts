@@ -25,6 +25,7 @@ it.live("a wrong field fails the layer, whatever the variables of `lignum node` 
     assert.instanceOf(error, ConfigurationUnusable)
     assert.match(error.message, /^cannot use the configuration of `Prover\.layer`: proving\.workers/)
     assert.match((yield* failureOf(Prover.layer({ data: at("data") }))).message, /name the rollup's join\.json as `join`/)
+    assert.match((yield* failureOf(Prover.layer(least, { strategy: "greedy" }))).message, /belongs in `work\.strategy`/)
   }))
 
 it.live("the error of the program's proof system stays its own", () =>

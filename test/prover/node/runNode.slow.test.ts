@@ -117,6 +117,7 @@ const embedded = Effect.fnUntraced(function*(folder: string, config: NodeConfig,
     const hasTip = ({ data, event }) => (event === "state" ? data.chain : event === "chain" ? data : null)?.tip.number === 4
     assert.isTrue(Option.isSome(yield* Stream.runHead(Stream.filter(events, hasTip))))
     assert.strictEqual((yield* status).node.account, account)
+    yield* until("its planner has the strategy", status, { holds: ({ work }) => work?.hasCustomStrategy })
   }
   assert.notStrictEqual(provers[0].account, provers[1].account)
   for (const { earnings } of provers) yield* until("its books agree with L1", earnings, { holds: ({ audit }) => audit.agrees })
@@ -176,9 +177,10 @@ const settleAll = Effect.fnUntraced(
   Effect.provide(NodeServices.layer)
 )
 
-it.live("ST-3: two nodes in one process settle with a proof system in TypeScript", () =>
+it.live("ST-3: two nodes in one process settle with a proof system and a strategy in TypeScript", () =>
   settleAll(fileURLToPath(new URL("../../../examples/python/keys", import.meta.url)), {}, ({ verifyingKeys }) => ({
-    proofSystem: counterProofs(verifyingKeys)
+    proofSystem: counterProofs(verifyingKeys),
+    strategy: (jobs) => jobs.toReversed()
   }), "as layers"))
 
 it.live.skipIf(!hasPython)("ST-3: settles with the command that docs/rollup/proof-systems.md shows", () =>
@@ -189,7 +191,9 @@ it.live.skipIf(!hasPython)("ST-3: settles with the command that docs/rollup/proo
     const files = [...text.matchAll(/^`([\w.]+)`:\n\n```\w+\n(.*?)^```$/gms)]
     assert.deepStrictEqual(files.map(([, name]) => name), ["manifest.json", "prove.py", "HashVerifier.sol"])
     for (const [, name, content] of files) yield* fs.writeFileString(join(keys, name!), content!)
-    yield* settleAll(keys, { keys }, () => ({}))
+    const offered = new Set()
+    yield* settleAll(keys, { keys }, () => ({ strategy: (jobs) => jobs.filter(({ to }) => offered.add(to)) }))
+    assert.includeMembers([...offered], [1, 2, 3, 4])
 
     const data = yield* compileContract(join(keys, "HashVerifier.sol"))
     const mainnet = createPublicClient({ transport: http((yield* Anvil.start({ port: 0, chainId: 1 })).url) })

@@ -26,6 +26,7 @@ import { type PurchaseBook, Purchases } from "../../store/Purchases.ts"
 import type { Store } from "../../store/Store.ts"
 import { type PoolStatus, ProverPool } from "../pool/ProverPool.ts"
 import { AskedProofs } from "./AskedProofs.ts"
+import { type CheckedStrategy, checkStrategy } from "./CheckedStrategy.ts"
 import { PlannerOptions, settingsOf } from "./PlannerOptions.ts"
 import { hintsShownEvery, makePlanPace } from "./PlanPace.ts"
 import { makeSharingAlarms, type SharingAlarms } from "./SharingAlarms.ts"
@@ -71,6 +72,7 @@ interface Parts {
   readonly options: PlannerOptions
   readonly alarms: Alarms["Service"]
   readonly tell: SharingAlarms
+  readonly custom: CheckedStrategy | undefined
   /** Undefined until the first plan. */
   readonly view: SubscriptionRef.SubscriptionRef<PlannerView | undefined>
   /** Every new proof, and whether this node made it. */
@@ -95,7 +97,8 @@ export class Planning {
     const [options, proofs, pool] = [yield* PlannerOptions, yield* ProofSystem, yield* ProverPool]
     const [{ account }, time, purchases] = [yield* L1, yield* SteadyTime.make, yield* Purchases]
     const losses = yield* openAllowance(time.now)
-    const settings = { ...settingsOf(options, account, proofs), buys: purchases !== undefined }
+    const custom = options.customStrategy && (yield* checkStrategy(options.customStrategy))
+    const settings = { ...settingsOf(options, account, proofs), buys: purchases !== undefined, customStrategy: custom?.choose }
     const planner = new LedgerPlanner(settings, time.now(), losses.charges)
     const prices = purchases && (yield* purchases.prices)
     return new Planning({
@@ -111,6 +114,7 @@ export class Planning {
       options,
       alarms: yield* Alarms,
       tell: yield* makeSharingAlarms(account),
+      custom,
       view: yield* SubscriptionRef.make<PlannerView | undefined>(undefined),
       kept: yield* PubSub.sliding<{ readonly proof: Proof; readonly own: boolean }>(keptAhead)
     }, prices)
@@ -175,7 +179,7 @@ export class Planning {
 
   /** Returns the milliseconds until the next plan, unless something happens. */
   readonly #plan = Effect.fnUntraced(function*(this: Planning, news: () => PriceNews) {
-    const { asked, losses, options, pace, planner, tell, time } = this.parts
+    const { asked, custom, losses, options, pace, planner, tell, time } = this.parts
     const now = time.now()
     yield* asked.takeOver({
       tip: planner.tip.number,
@@ -196,6 +200,7 @@ export class Planning {
     if (options.unblocksAtLoss) yield* losses.draw(lossAllowance?.daily ?? 0n, plan, planner)
     yield* this.#perform(plan, now)
     yield* tell(planner)
+    if (custom !== undefined) yield* custom.report
     if (plan.start.length + plan.stop.length === 0 && !pace.showsAgain(now)) return hintsShownEvery
     return Math.min((yield* this.#publish(now)) - now, longestSleep)
   })

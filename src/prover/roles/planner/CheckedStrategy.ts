@@ -1,0 +1,66 @@
+/**
+ * Guards the planner against a program's strategy function. A faulty answer counts as empty and raises an alarm, so the
+ * planner keeps running, and still settles, leads its runs and makes redundant proofs.
+ */
+import { Effect, Predicate, Schema } from "effect"
+import type { CustomStrategy, OpenJob } from "../../../domain/planning/CustomStrategy.ts"
+import { type ConfigurationUnusable, decodeConfiguration } from "../../../platform/config/ConfigurationFile.ts"
+import { describeError } from "../../../platform/errors/InnermostReason.ts"
+import { Alarms } from "../../../platform/telemetry/Alarms.ts"
+
+export const StrategyOption = Schema.optional(
+  Schema.declare((value): value is CustomStrategy => Predicate.isFunction(value), {
+    expected: "a function. The name of a built-in strategy belongs in `work.strategy`"
+  })
+)
+
+/** Refuses an option `strategy` that is no function. */
+export const expectStrategy = ({ strategy }: { readonly strategy?: unknown }, caller: string): Effect.Effect<void, ConfigurationUnusable> =>
+  Effect.asVoid(decodeConfiguration(Schema.Struct({ strategy: StrategyOption }), `the options of ${caller}`)({ strategy }))
+
+const nameOf = (job: Partial<OpenJob> | undefined): string => `${job?.kind} from ${job?.from} to ${job?.to}`
+
+/** Returns the offered jobs that the function has returned. It may return copies, and may change its argument. */
+const ask = (strategy: CustomStrategy, jobs: ReadonlyArray<OpenJob>): ReadonlyArray<OpenJob> => {
+  const answer: unknown = strategy(jobs.map((job) => ({ ...job })))
+  if (answer instanceof Promise) {
+    // An unhandled rejection would end the process.
+    answer.catch(() => {})
+    throw new Error("it returned a promise, but must return the jobs at once")
+  }
+  if (!Array.isArray(answer)) throw new Error(`it returned a value of the type ${typeof answer}, and no array of jobs`)
+  const offered = new Map(jobs.map((job) => [nameOf(job), job]))
+  return Array.from(new Set(Array.from(answer, nameOf)), (name) => {
+    const job = offered.get(name)
+    if (job === undefined) throw new Error(`it returned a job that was not offered: ${name}`)
+    return job
+  })
+}
+
+export interface CheckedStrategy {
+  /** Never throws, and returns only offered jobs, each at most once. */
+  readonly choose: CustomStrategy
+  /** Raises an alarm if an answer since the last report was faulty. */
+  readonly report: Effect.Effect<void>
+}
+
+export const checkStrategy = Effect.fnUntraced(function*(strategy: CustomStrategy): Effect.fn.Return<CheckedStrategy, never, Alarms> {
+  const alarms = yield* Alarms
+  let unreported: string | undefined
+  return {
+    choose: (jobs) => {
+      try {
+        return ask(strategy, jobs)
+      } catch (error) {
+        unreported = describeError(error)
+        return []
+      }
+    },
+    // The alarm expires by itself, so a function that fails only at some jobs does not switch it on and off.
+    report: Effect.suspend(() => {
+      const failure = unreported
+      unreported = undefined
+      return failure === undefined ? Effect.void : alarms.observe("the strategy function", { _tag: "StrategyFailing", failure })
+    })
+  }
+})
