@@ -77,7 +77,7 @@ describe("lignum --help", () => {
     Effect.gen(function*() {
       const root = fileURLToPath(new URL("../..", import.meta.url))
       const all = yield* helpOf([])
-      assert.deepStrictEqual(all.filter(([, help]) => JSON.stringify(help).includes(root)).map(([path]) => path), [])
+      assert.deepStrictEqual(all.filter(([, help]) => helpLines(help, Infinity).join().includes(root)).map(([path]) => path), [])
     }).pipe(Effect.provide(NodeServices.layer)))
 })
 

@@ -1,7 +1,7 @@
 /** Answers of sound nodes that are slow, long or unusual. The node is a stand-in behind an HTTP client without a socket. */
 import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Stream } from "effect"
-import { HttpClient, HttpClientError } from "effect/http"
+import { HttpClient, HttpClientError, HttpClientRequest } from "effect/http"
 import { keccak256, sha256, toHex } from "viem/utils"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 import { inSeconds } from "../../../src/domain/source/SourceChain.ts"
@@ -66,7 +66,7 @@ test("a block gets as long as it needs, and a silent node at most a minute", fun
 })
 
 test("a closed connection and a rate limit are no fault", function*() {
-  const reason = new HttpClientError.TransportError({ request: {}, cause: new Error("read ECONNRESET") })
+  const reason = new HttpClientError.TransportError({ request: HttpClientRequest.get("http://node"), cause: new Error("read ECONNRESET") })
   const answers = [Effect.fail(reason), new Error("Too many requests"), comet.status()]
   assert.strictEqual(yield* (yield* open(cometBftSource, { status: () => answers.shift() })).finalHeight, 19)
 })

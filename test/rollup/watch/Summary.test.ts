@@ -101,7 +101,7 @@ it.for([
   ["after L1 got shorter", full, 9_990, undefined, 2_800, 1],
   ["with narrow ranges", emptyWindow, 10_000, narrow, 9_621, 40],
   ["after a gap that is too long", full, 11_000, narrow, 10_621, 40],
-  ["with few logs", emptyWindow, 10_000, (from) => from <= 9_780 && { historyMissing: true }, 9_781, 8]
+  ["with few logs", emptyWindow, 10_000, (from) => from <= 9_780 && { historyMissing: true }, 9_781, 9]
 ])("the window has each block once, %s", ([, known, latest, refusal, oldest, requests]) => {
   const window = advance(known, latest, refusal)
   expect([window.events[0].at.block, window.events.length, window.requests]).toEqual([oldest, latest - oldest + 1, requests])
