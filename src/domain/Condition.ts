@@ -2,7 +2,7 @@
  * The table of conditions that an operator must know of. The node's start, its alarms, `lignum doctor`, `/readyz`, the metrics, the alert rules
  * and `docs/reference/conditions.md` take code, severity, wording and cure from here.
  */
-import { type Duration, Record, Schema } from "effect"
+import { type Duration, Record, Runtime, Schema } from "effect"
 import { chainConditions } from "./conditions/Chain.ts"
 import { canBeOutage } from "./conditions/Dependencies.ts"
 import { Flags, type Kind, type Severity } from "./conditions/Kind.ts"
@@ -13,6 +13,7 @@ import { validatingConditions } from "./conditions/Validating.ts"
 import { watchingConditions } from "./conditions/Watching.ts"
 import { workConditions } from "./conditions/Work.ts"
 import { type Speaker, wordsOf } from "./conditions/Words.ts"
+import { listenExitCode } from "./ListenFault.ts"
 
 export { Severity } from "./conditions/Kind.ts"
 
@@ -81,8 +82,10 @@ export const usualCureOf = (code: ConditionCode): string => {
   return usualCure ?? cure(Record.map(facts, (fact, name) => fact === Flags ? ["--config", "FILE"] : name.toUpperCase()), wordsOf({}))
 }
 
-/** The node cannot run, and waiting does not help. */
+/** The node cannot run, and its operator must act. Only an address to listen on may still come by itself. */
 export class NodeUnfit extends Schema.TaggedError<NodeUnfit>()("NodeUnfit", { condition: Condition }) {
+  override readonly [Runtime.errorExitCode]: number = this.condition._tag === "PortUnusable" ? listenExitCode(this.condition.reason) : 2
+
   override get message() {
     return `${explainCondition(this.condition)}. ${cureOf(this.condition)}`
   }

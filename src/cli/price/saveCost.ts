@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from "node:util"
 import { complete } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, parseDocument } from "../../platform/config/ConfigurationFile.ts"
 import { decodeText, encodingOf } from "../../platform/config/SmallFile.ts"
+import { writeDurably } from "../../platform/files/DurableFile.ts"
 
 /** Texts that may have the new cost in the right place. */
 const editsOf = (text: string, cost: bigint): ReadonlyArray<string> => {
@@ -36,8 +37,7 @@ export const saveCost = Effect.fnUntraced(function*(path: string, cost: bigint) 
     const edited = yield* Effect.option(parseDocument(path, new TextEncoder().encode(text)))
     if (!Option.exists(edited, ({ json }) => isDeepStrictEqual(json, wanted))) continue
     // The file may have a provider's key in an address, so the new one gets the same permissions.
-    yield* fs.writeFile(`${file}.tmp`, encodeLike(bytes, text), { mode: (yield* fs.stat(file)).mode })
-    return yield* fs.rename(`${file}.tmp`, file)
+    return yield* writeDurably(file, encodeLike(bytes, text), (yield* fs.stat(file)).mode)
   }
   const reason = `lignum cannot edit it without changing more: add "flagging": { "provingCost": "${cost}" } yourself`
   return yield* new ConfigurationUnusable({ path, reason })

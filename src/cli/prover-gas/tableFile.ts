@@ -5,6 +5,7 @@ import { Effect, FileSystem, Schema } from "effect"
 import { dirname } from "node:path"
 import { decodeProverGasTable, encodeProverGasTable, type ProverGasTable, ProverGasTableUnusable } from "../../devnet/payments/ProverGasTable.ts"
 import { decodeText, readSmallFile } from "../../platform/config/SmallFile.ts"
+import { writeDurably } from "../../platform/files/DurableFile.ts"
 
 /** The table cannot be written to this file. Nothing was changed. */
 export class TableNotWritable extends Schema.TaggedError<TableNotWritable>()("TableNotWritable", {
@@ -33,11 +34,5 @@ export const requireWritable = Effect.fnUntraced(function*(file: string) {
 })
 
 /** Writes a table atomically. */
-export const writeProverGasTable = Effect.fnUntraced(function*(file: string, table: ProverGasTable) {
-  const files = yield* FileSystem.FileSystem
-  const temporary = `${file}.tmp`
-  yield* files.writeFileString(temporary, encodeProverGasTable(table)).pipe(
-    Effect.andThen(files.rename(temporary, file)),
-    Effect.mapError((error) => new TableNotWritable({ file, reason: error.message }))
-  )
-})
+export const writeProverGasTable = (file: string, table: ProverGasTable) =>
+  Effect.mapError(writeDurably(file, encodeProverGasTable(table)), (error) => new TableNotWritable({ file, reason: error.message }))

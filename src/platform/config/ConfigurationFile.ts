@@ -7,6 +7,7 @@ import { describeFaults, faultsOf } from "./Faults.ts"
 import { type ParsedJson, parseJson } from "./JsonText.ts"
 import { decodeText, encodingOf, readSmallFile } from "./SmallFile.ts"
 import { isObject, rewriteJson } from "./TypedJson.ts"
+import { writeDurably } from "../files/DurableFile.ts"
 
 /** A configuration file, or another source of configuration, cannot be used. The message names each wrong field. */
 export class ConfigurationUnusable
@@ -90,10 +91,6 @@ export const readConfigurationFile = <S extends Schema.Codec<unknown, unknown>>(
  */
 export const writeJson = Effect.fnUntraced(function*(path: string, json: unknown, mode = 0o666) {
   const fs = yield* FileSystem.FileSystem
-  const temporary = `${path}.tmp`
   yield* fs.makeDirectory(dirname(path), { recursive: true })
-  const file = yield* fs.open(temporary, { flag: "w", mode })
-  yield* file.writeAll(new TextEncoder().encode(`${JSON.stringify(json, null, 2)}\n`))
-  yield* file.sync
-  yield* fs.rename(temporary, path)
-}, Effect.scoped)
+  yield* writeDurably(path, `${JSON.stringify(json, null, 2)}\n`, mode)
+})

@@ -5,6 +5,7 @@ import { Effect, FileSystem, type PlatformError, Redacted, Result, Schema } from
 import { basename } from "node:path"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { systemFault } from "../errors/SystemFault.ts"
+import { writeDurably } from "../files/DurableFile.ts"
 import { isExposed } from "./Exposure.ts"
 import { decodeText, readSmallFile } from "./SmallFile.ts"
 
@@ -90,7 +91,8 @@ const curveOrder = 0xffff_ffff_ffff_ffff_ffff_ffff_ffff_fffe_baae_dce6_af48_a03b
 
 /** Checks the text of a file with a private key. */
 export const privateKeyIn = Effect.fnUntraced(function*(path: string, text: Redacted.Redacted<string>) {
-  const unusable = (cause: string) => new PrivateFileUnusable({ path, reason: `it has no private key: ${cause}` })
+  const cure = Redacted.value(text) === "" && { cure: "Restore the key from a backup. If it was never used, delete the file, and make a new key." }
+  const unusable = (cause: string) => new PrivateFileUnusable({ path, reason: `it has no private key: ${cause}`, ...cure })
   const key = yield* Effect.mapError(Effect.fromResult(parseKey(text)), (found) => unusable(`expected 0x and 64 hexadecimal digits, but ${found}`))
   const number = BigInt(Redacted.value(key))
   if (number > 0n && number < curveOrder) return key
@@ -100,17 +102,13 @@ export const privateKeyIn = Effect.fnUntraced(function*(path: string, text: Reda
 /** Reads a private key of 32 bytes: of an L1 account or of a validator. */
 export const readPrivateKey = (path: string) => Effect.flatMap(readPrivateFile(path), (text) => privateKeyIn(path, text))
 
-/** Writes such a file atomically. */
+/** Writes such a file atomically, and flushes it to the disk. */
 export const writePrivateFile = Effect.fnUntraced(function*(
   path: string,
   text: Redacted.Redacted<string>
 ): Effect.fn.Return<void, PrivateFileUnusable, FileSystem.FileSystem> {
-  const fs = yield* FileSystem.FileSystem
   yield* refuseKeyAsName(path)
-  const temporary = `${path}.tmp`
-  yield* fs.remove(temporary, { force: true }).pipe(
-    Effect.andThen(fs.writeFileString(temporary, `${Redacted.value(text)}\n`, { mode: 0o600, flag: "wx" })),
-    Effect.andThen(fs.rename(temporary, path)),
+  yield* writeDurably(path, `${Redacted.value(text)}\n`, 0o600).pipe(
     Effect.mapError((error) => new PrivateFileUnusable({ path, reason: systemFault(error)?.reason ?? `it cannot be written (${error.message})` }))
   )
 })

@@ -6,12 +6,13 @@
  * returns its version.
  */
 import * as NodeSocket from "@effect/platform-node/NodeSocket"
-import { Effect, FileSystem, Queue, Redacted, Schema, type Scope } from "effect"
+import { Effect, FileSystem, Queue, Redacted, Runtime, Schema, type Scope } from "effect"
 import { NetAddress } from "effect/net"
 import { Socket, SocketServer } from "effect/socket"
 import { randomBytes } from "node:crypto"
 import type { AddressInfo, Socket as TcpSocket } from "node:net"
 import { connect, type ConnectionOptions, createServer, type TLSSocket } from "node:tls"
+import { listenCure, listenExitCode, listenProblem } from "../../domain/ListenFault.ts"
 import { field } from "../config/ConfigurationFields.ts"
 import { parseKey, type PrivateFileUnusable, PrivateFileUnusable as Unusable, readPrivateFile, writePrivateFile } from "../config/PrivateFile.ts"
 
@@ -33,22 +34,26 @@ export type Secret = Redacted.Redacted<Uint8Array>
 
 /** The port cannot be opened. Nothing was changed. */
 export class ListenFailed extends Schema.TaggedError<ListenFailed>()("ListenFailed", { address: Address, reason: Schema.String }) {
+  override readonly [Runtime.errorExitCode]: number = listenExitCode(this.reason)
+
   override get message() {
     const { host, port } = this.address
-    return /EADDRINUSE/.test(this.reason)
-      ? `port ${port} of ${host} is in use: stop the process that uses it, or choose another port (0 picks a free one)`
-      : `cannot listen on port ${port} of ${host} (${this.reason}): choose another address (port 0 picks a free one)`
+    return `${listenProblem(`port ${port} of ${host}`, this.reason)}: ${listenCure(this.reason)}`
   }
 }
 
+const secretIn = (path: string, text: Redacted.Redacted<string>, cure: string): Effect.Effect<Secret, PrivateFileUnusable> =>
+  Effect.mapBoth(Effect.fromResult(parseKey(text)), {
+    onSuccess: (key) => Redacted.make(Buffer.from(Redacted.value(key).slice(2), "hex")),
+    onFailure: (found) => new Unusable({ path, reason: `it has no valid secret: expected 64 hexadecimal digits, but ${found}`, cure })
+  })
+
+const sharedCure = "Copy the file again from a machine that has it. Or write the output of `openssl rand -hex 32` into it, " +
+  "and give the node and its clients that new file."
+
 /** Reads a secret from its file, which only its owner may read. */
 export const readSecret = (path: string): Effect.Effect<Secret, PrivateFileUnusable, FileSystem.FileSystem> =>
-  Effect.flatMap(readPrivateFile(path), (text) =>
-    Effect.mapBoth(Effect.fromResult(parseKey(text)), {
-      onSuccess: (key) => Redacted.make(Buffer.from(Redacted.value(key).slice(2), "hex")),
-      onFailure: (found) =>
-        new Unusable({ path, reason: `it has no valid secret: expected 64 hexadecimal digits, but ${found}; copy the file from the other end` })
-    }))
+  Effect.flatMap(readPrivateFile(path), (text) => secretIn(path, text, sharedCure))
 
 /** Creates a secret and stores it in a file. */
 export const makeSecret = (path: string): Effect.Effect<Secret, PrivateFileUnusable, FileSystem.FileSystem> =>
@@ -57,10 +62,15 @@ export const makeSecret = (path: string): Effect.Effect<Secret, PrivateFileUnusa
     return Effect.as(writePrivateFile(path, Redacted.make(secret.toString("hex"))), Redacted.make(secret))
   })
 
-/** Reads a secret from its file. Makes both if the file does not exist. */
+/** Reads a secret that the program makes itself. Makes a new one if the file is missing, or empty as after a power cut. */
 export const provideSecret = Effect.fnUntraced(function*(path: string) {
   const fs = yield* FileSystem.FileSystem
-  return yield* (yield* Effect.orElseSucceed(fs.exists(path), () => false)) ? readSecret(path) : makeSecret(path)
+  if (!(yield* Effect.orElseSucceed(fs.exists(path), () => false))) return yield* makeSecret(path)
+  const text = yield* readPrivateFile(path)
+  if (Redacted.value(text) !== "") return yield* secretIn(path, text, "Delete the file, and the next start makes a new one.")
+  const secret = yield* makeSecret(path)
+  yield* Effect.logWarning(`${path} was empty, and has a new secret now: give it to the clients that had the former one`)
+  return secret
 })
 
 // In Node, pre-shared keys without certificates need TLS 1.2. ECDHE protects recorded traffic even if the secret leaks later.

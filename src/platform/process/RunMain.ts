@@ -30,14 +30,13 @@ const fixableFault = (cause: Cause.Cause<unknown>): string | undefined => {
  * The exit code of the process:
  * - 0 for success and an interrupt (Ctrl-C)
  * - 2 for an error that the user can fix
- * - 1 for a defect, or an error that carries this code itself
+ * - 1 for a defect, or if the error or one of its causes carries this code, because a later attempt may succeed
  */
 export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
   if (Exit.isSuccess(exit) || Cause.hasInterruptsOnly(exit.cause)) return 0
-  if (fixableFault(exit.cause) !== undefined) return 2
-  if (Cause.hasDies(exit.cause)) return 1
-  const error = Cause.squash(exit.cause)
-  return typeof error === "object" && error !== null && Runtime.errorExitCode in error ? Number(error[Runtime.errorExitCode]) : 2
+  if (Cause.hasDies(exit.cause) && fixableFault(exit.cause) === undefined) return 1
+  for (const error of causesOf(Cause.squash(exit.cause))) if (Runtime.errorExitCode in error) return Number(error[Runtime.errorExitCode])
+  return 2
 }
 
 const explainFailure = (program: string, cause: Cause.Cause<unknown>): string => {

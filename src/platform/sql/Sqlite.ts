@@ -7,7 +7,7 @@
  * `@effect/sql-sqlite-node` does not fit: it binds whole numbers as floating point, and fails a query that reads an
  * integer above 2^53. It hides its statements, so a wrapper could not change that without being this client again.
  */
-import { Duration, Effect, Layer, Schema, type Scope, Semaphore, Stream } from "effect"
+import { Duration, Effect, Layer, Runtime, Schema, type Scope, Semaphore, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { SqlClient, type SqlConnection, SqlError, Statement } from "effect/sql"
 import { accessSync, constants, existsSync, statSync } from "node:fs"
@@ -36,7 +36,7 @@ const explanations = {
   CannotOpen: ["it cannot be opened", () => "Check that this user may read and write the file and its folder."],
   NotADatabase: ["it is not an SQLite database", (file) => `Choose another file, or move it away with ${shellCommand("mv", file, `${file}.old`)}.`],
   ReadOnly: ["it cannot be written", () => "Check the permissions of the file and its folder, and that their disk is mounted for writing."],
-  InUse: ["another process uses it", () => "Stop that process or choose another file."],
+  InUse: ["another process uses it", () => "Try again when that process has ended, or stop it, or choose another file."],
   Corrupt: ["it is damaged", (file) => `Restore it from a copy, or start anew after ${shellCommand("mv", file, `${file}.old`)}.`],
   FirstFormat: [formatRefusals.FirstFormat.problem, () => formatRefusals.FirstFormat.cure],
   Newer: [formatRefusals.Newer.problem, () => formatRefusals.Newer.cure],
@@ -75,6 +75,9 @@ export class SqliteOpenError extends Schema.TaggedError<SqliteOpenError>()("Sqli
   ]),
   cause: Schema.Defect()
 }) {
+  /** A backup or a command such as `lignum jobs` holds the lock only for a while. */
+  override readonly [Runtime.errorExitCode]: number = this.reason === "InUse" ? 1 : 2
+
   get cure() {
     return explanations[this.reason][1](this.filename)
   }

@@ -20,6 +20,7 @@ import * as Barretenberg from "./Barretenberg.ts"
 import { encodeHonkManifest, type HonkManifest, manifestFile, mergePoints, readHonkManifest, verifierSourceFile } from "./HonkManifest.ts"
 import { compileAppend, compileBlock, compileMerge, compileSettlement, noirSources } from "./NoirCompiler.ts"
 import { setupFiles, SetupUnusable } from "./Setup.ts"
+import { publishFolder } from "../../platform/files/DurableFile.ts"
 
 /** What is built, in this order. There is no append circuit for large blocks. */
 export const honkKeyStages = ["the block circuit", "the merge circuit", "the append circuit", "the settlement circuit", "the L1 verifier"] as const
@@ -132,7 +133,7 @@ export const buildHonkKeys = Effect.fn("buildHonkKeys")(function*(options: HonkK
     }
     await fs.writeFile(path.join(unfinished, verifierSourceFile), source)
     await fs.writeFile(path.join(unfinished, manifestFile), encodeHonkManifest(manifest))
-    await fs.rename(unfinished, directory)
+    await publishFolder(unfinished, directory)
     return manifest
   }
   return yield* Effect.tryPromise({ try: write, catch: (error) => new KeyFileMissing({ path: directory, reason: String(error) }) })

@@ -9,6 +9,7 @@ import type { CompiledCircuit } from "../circom/CircuitCompiler.ts"
 import { type Contribution, encodeManifest, type KeyManifest, writeKeyFile } from "./CircuitManifest.ts"
 import { type CircuitName, circuitOptions, type KeyParameters, withoutFolder } from "../circom/CircuitParameters.ts"
 import { KeySetupFailed, setupStep } from "./CircuitPowersOfTau.ts"
+import { publishFolder } from "../../platform/files/DurableFile.ts"
 
 /** Keys are never overwritten. Move the file or folder away, or choose another name. */
 export class KeysExist extends Schema.TaggedError<KeysExist>()("KeysExist", { path: Schema.String }) {
@@ -106,7 +107,7 @@ export const writeKeyFolder = Effect.fn("writeKeyFolder")(function*(
       rebuild: ["npm ci", `npm run lignum -- keys build --directory keys ${circuitOptions(named)}`]
     }
     await fs.writeFile(path.join(output, "manifest.json"), encodeManifest(manifest))
-    await fs.rename(output, path.resolve(directory))
+    await publishFolder(output, path.resolve(directory))
     return manifest
   })
 })

@@ -2,12 +2,13 @@
  * Serves a role's RPC over HTTP, one line of JSON per message, on loopback only. It needs no secret, so it must serve only public data and
  * change nothing.
  */
-import { Cause, type Context, type Duration, Effect, Layer, Schema, type Scope } from "effect"
+import { Cause, type Context, type Duration, Effect, Layer, Runtime, Schema, type Scope } from "effect"
 import { FetchHttpClient, type HttpRouter } from "effect/http"
 import { type Rpc, RpcClient, RpcClientError, type RpcGroup, RpcSerialization, RpcServer } from "effect/rpc"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { handlersOf, type RoleShape } from "./RoleService.ts"
+import { listenCure, listenExitCode, listenProblem } from "../../domain/ListenFault.ts"
 
 const path = "/rpc"
 const host = "127.0.0.1"
@@ -22,10 +23,10 @@ export class PortNotOpened extends Schema.TaggedError<PortNotOpened>()("PortNotO
   /** How to choose another port, as in "with --rpc-port". */
   otherwise: Schema.String
 }) {
+  override readonly [Runtime.errorExitCode]: number = listenExitCode(this.reason)
+
   override get message() {
-    return /EADDRINUSE/.test(this.reason)
-      ? `port ${this.port} is in use: stop the process that uses it, or choose another port ${this.otherwise} (0 picks a free one)`
-      : `cannot listen on port ${this.port} (${this.reason}): choose another port ${this.otherwise} (0 picks a free one)`
+    return `${listenProblem(`port ${this.port}`, this.reason)}: ${listenCure(this.reason, this.otherwise)}`
   }
 }
 

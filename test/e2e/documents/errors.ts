@@ -34,7 +34,7 @@ A command that fails says what failed, why, and what to do.
 | exit code | means |
 | --- | --- |
 | 2 | an error that you can fix, also a full disk that took only a part of the output |
-| 1 | a retry may help: L1, a database or an operator's first host does not answer. Or lignum has a defect, which you should report |
+| 1 | a retry may help: L1, a database or an operator's first host does not answer, a database file is locked, or the machine lacks the address to listen on. Or lignum has a defect, which you should report |
 | 130, 143 | Ctrl-C (SIGINT) or SIGTERM has stopped the command before its result. A transaction that it has sent may still be included |
 
 These commands run until you stop them, and then exit with 0: \`node\`, \`post\`, \`validator run\`, \`watch\` without \`--once\`,

@@ -5,8 +5,10 @@ import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from "@
 import type { PrivateKey } from "@libp2p/interface"
 import { Effect, Runtime, Schema } from "effect"
 import { chmod, link, readFile, rm, stat, writeFile } from "node:fs/promises"
+import { dirname } from "node:path"
 import { isExposed } from "../../../platform/config/Exposure.ts"
 import { systemFault } from "../../../platform/errors/SystemFault.ts"
+import { flushFolder } from "../../../platform/files/DurableFile.ts"
 
 /** The file with the node's identity among its peers is damaged, or cannot be read. */
 export class IdentityUnusable extends Schema.TaggedError<IdentityUnusable>()("IdentityUnusable", {
@@ -52,6 +54,7 @@ export const loadIdentity = (file: string): Effect.Effect<PrivateKey, IdentityUn
       } finally {
         await rm(temporary, { force: true })
       }
+      await flushFolder(dirname(file))
       return await read(file)
     },
     catch: (cause) => {

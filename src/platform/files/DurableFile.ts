@@ -1,0 +1,47 @@
+/**
+ * Writes files that survive a power cut.
+ *
+ * Renaming alone does not do that: the new name may reach the disk before the content, and the file is then empty. So
+ * the content is flushed before the rename, and the folder, which holds the name, after it.
+ */
+import { Effect, FileSystem, type PlatformError } from "effect"
+import { open, readdir, rename } from "node:fs/promises"
+import { dirname, join } from "node:path"
+
+const flush = async (path: string): Promise<void> => {
+  const handle = await open(path)
+  await handle.sync().finally(() => handle.close())
+}
+
+/** Flushes a folder's names. Some file systems cannot do that, and a user may write to a folder without reading it. */
+export const flushFolder = (folder: string): Promise<void> => flush(folder).catch(() => undefined)
+
+/**
+ * Replaces a file atomically.
+ *
+ * @param mode the file's permissions, by default those that the user gives to all new files
+ */
+export const writeDurably = Effect.fnUntraced(function*(
+  path: string,
+  content: string | Uint8Array,
+  mode = 0o666
+): Effect.fn.Return<void, PlatformError.PlatformError, FileSystem.FileSystem> {
+  const fs = yield* FileSystem.FileSystem
+  const temporary = `${path}.tmp`
+  // A file that a crash has left behind would keep its own permissions.
+  yield* fs.remove(temporary, { force: true })
+  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content
+  yield* Effect.scoped(Effect.flatMap(fs.open(temporary, { flag: "wx", mode }), (file) => Effect.andThen(file.writeAll(bytes), file.sync)))
+  yield* fs.rename(temporary, path)
+  yield* Effect.promise(() => flushFolder(dirname(path)))
+})
+
+/** Gives a finished folder its final name, once all of its files are on the disk. */
+export const publishFolder = async (unfinished: string, folder: string): Promise<void> => {
+  for (const entry of await readdir(unfinished, { recursive: true, withFileTypes: true })) {
+    await (entry.isFile() ? flush : flushFolder)(join(entry.parentPath, entry.name))
+  }
+  await flushFolder(unfinished)
+  await rename(unfinished, folder)
+  await flushFolder(dirname(folder))
+}
