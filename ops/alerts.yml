@@ -50,6 +50,14 @@ groups:
           summary: "Other provers settle blocks, and the node has no peer. So it repeats their work, and L1 pays for each block once."
           description: "Unless all other provers have stopped, name one in `gossip.bootstrap`. The rollup's team knows its address."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumPeerKeyShared
+        expr: "lignum_condition{code=\"PeerKeyShared\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "Another running node has this node's `peer.key`, as after cloning a disk. Peers take the two for one node, so each misses proofs and repeats the other's work."
+          description: "If both nodes have the same L1 key, stop one of them. Otherwise stop the copy, delete `peer.key` and `api.token` in its data folder, and start it again. Runbook: docs/prover/maintenance.md#clone-a-machine"
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDiskLow
         expr: "lignum_condition{code=\"DiskLow\"} == 1"
         labels:
@@ -584,7 +592,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node lacks blocks that the validator or L1 already has. Or the blocks that it serves do not lead to the one that it names as final."
-          description: "Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node behind it. The validator goes on by itself. If L1 has a checkpoint of blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+          description: "Check that `--source` names a node of the rollup's chain. Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node behind it. The validator goes on by itself. If L1 has a checkpoint of blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBatchesLate
         expr: "lignum_condition{code=\"BatchesLate\"} == 1"
@@ -626,13 +634,21 @@ groups:
           summary: "The rollup's terms have a schedule, and a validator's node does not count the costly work of a block. The validator makes no batch, because it would have to guess the prover gas."
           description: "Name a node that passes `lignum check source` in `--source`, and the validator goes on by itself. If a trace times out, raise geth's `HTTPTimeouts.WriteTimeout`. If too few validators can count that block, the team ends the gas schedule with `lignum terms change --schedule none --from-batch BATCH --replace`."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSourceForeign
+        expr: "lignum_condition{code=\"SourceForeign\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "A validator's node is of another chain: it lacks the block at which the rollup starts. The validator signs nothing."
+          description: "Name a node of the rollup's own chain in `--source`. If the address is right, check the proxy or the DNS record behind it, and the network that the node was started for. The validator goes on by itself."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceForked
         expr: "lignum_condition{code=\"SourceForked\"} == 1"
         labels:
           severity: blocking
         annotations:
           summary: "A validator's node contradicts a checkpoint on L1, or a stored batch. The validator signs nothing."
-          description: "Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, resync it, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
+          description: "Check that `--source` names a node of the rollup's chain. Compare the node's blocks, join.json and terms.json with those of another validator. If only this node differs, resync it, and keep the validator's data. If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. If no validator has signed L1's batch, follow \"Recover from stolen keys\" in docs/rollup/decisions.md. If L1 has settled a batch that the validators cannot continue, follow \"Restart the ledger\" in docs/rollup/recovery.md, where all validators get `--restart-at BATCH:HEIGHT`. Their operators must agree on HEIGHT, a recent final L2 block."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRevertNotFinal
         expr: "lignum_condition{code=\"RevertNotFinal\"} == 1"

@@ -203,7 +203,7 @@ describe("lignum doctor", () => {
               writeFileSync(at("my data/api.url"), nowhere)
               set("api.port", Number(new URL(url).port))
             },
-            cure: [/another one in `api\.port`/, () => set("api.port", 0)]
+            cure: [/another port in `api\.port`/, () => set("api.port", 0)]
           },
           {
             code: "PortUnusable",
@@ -212,7 +212,7 @@ describe("lignum doctor", () => {
               writeFileSync(at("my data/rpc.json"), JSON.stringify({ host: "127.0.0.1", port: 9, pid: 1 }))
               set("cluster", { database: "postgres://me@127.0.0.1:9/lignum", listen: { host: "127.0.0.1", port: Number(new URL(url).port) } })
             },
-            cure: [/another one in `cluster\.listen\.port`/, () => set("cluster.listen.port", 0)]
+            cure: [/another port in `cluster\.listen\.port`/, () => set("cluster.listen.port", 0)]
           },
           { code: "DatabaseUnavailable", plant: () => {}, cure: [/Fix what the reason names/, () => set("cluster")] },
           {

@@ -7,6 +7,7 @@ type Code = Condition["_tag"]
 
 const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/prover/maintenance.md#a-new-program": ["SuccessorNamed", "HostLacksKeys"],
+  "docs/prover/maintenance.md#clone-a-machine": ["PeerKeyShared"],
   "docs/prover/troubleshooting.md#a-host-is-down": ["NoWorkers", "JobsStuck"],
   "docs/prover/troubleshooting.md#a-proof-keeps-failing": ["JobQuarantined", "ProverFailing"],
   "docs/prover/troubleshooting.md#a-transaction-is-stuck": ["ForeignTransaction"],

@@ -3,6 +3,7 @@
  */
 import { Schema } from "effect"
 import { Address } from "../Hash.ts"
+import { listenCure, listenProblem } from "../ListenFault.ts"
 import { shellCommand } from "../ShellCommand.ts"
 import { Flags, kind } from "./Kind.ts"
 
@@ -105,10 +106,12 @@ export const setupConditions = {
   }),
   PortUnusable: kind({
     severity: "fatal",
-    meaning: "The node cannot listen on one of its ports, usually because another program does.",
+    meaning: "The node cannot listen on one of its ports, usually because another program does. If the machine lacks " +
+      "the address, the node exits with 1, because a network may come up late.",
     facts: { port: Schema.Int, field: Schema.String, reason: Schema.String },
-    message: ({ port, reason }) => reason.includes("EADDRINUSE") ? `port ${port} is in use` : `the node cannot listen on port ${port} (${reason})`,
-    cure: ({ field }) => `Stop any process that uses the port, or choose another one in \`${field}\` (0 picks a free one).`
+    message: ({ port, reason }) => listenProblem(`port ${port}`, reason),
+    cure: ({ field, reason }) => `${listenCure(reason, `in \`${field}\``).replace(/^./, (first) => first.toUpperCase())}.`,
+    usualCure: "Stop the process that uses the port, or correct the address or the port in the field that the message names."
   }),
   DatabaseRefuses: kind({
     severity: "fatal",
@@ -158,6 +161,19 @@ export const setupConditions = {
     facts: { other: Address },
     message: ({ other }) => `the node has no peer, although ${other} has settled blocks lately, so it may repeat that prover's work`,
     cure: () => "Unless all other provers have stopped, name one in `gossip.bootstrap`. The rollup's team knows its address."
+  }),
+  PeerKeyShared: kind({
+    severity: "warning",
+    // Two hosts of a cluster may both have the key for a moment, while a role moves.
+    after: "10 seconds",
+    expires: "5 minutes",
+    meaning: "Another running node has this node's `peer.key`, as after cloning a disk. Peers take the two for one " +
+      "node, so each misses proofs and repeats the other's work.",
+    facts: { peerId: Schema.String },
+    message: ({ peerId }) => `another running node has a copy of this node's peer.key, and so the same peer id ${peerId}`,
+    cure: () =>
+      "If both nodes have the same L1 key, stop one of them. Otherwise stop the copy, delete `peer.key` and " +
+      "`api.token` in its data folder, and start it again."
   }),
   DiskLow: kind({
     severity: "warning",

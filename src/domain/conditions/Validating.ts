@@ -23,7 +23,7 @@ const restartCure = (batch: number | string = "BATCH", height: number | string =
   (height === "HEIGHT" ? " Their operators must agree on HEIGHT, a recent final L2 block." : "")
 
 const forkCure = (batch?: number): string =>
-  "Compare the node's blocks, join.json and terms.json with those of another validator. " +
+  "Check that `--source` names a node of the rollup's chain. Compare the node's blocks, join.json and terms.json with those of another validator. " +
   "If only this node differs, resync it, and keep the validator's data. " +
   "If the chain has rolled back, the validator follows by itself, at the latest after L1's revert, which a governor " +
   "can bring forward: see \"The chain rolls back\" in docs/rollup/recovery.md. " +
@@ -87,7 +87,7 @@ export const validatingConditions = {
     facts,
     message: ({ reason }) => `the chain's node is behind: ${reason}`,
     cure: () =>
-      "Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node " +
+      "Check that `--source` names a node of the rollup's chain. Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node " +
       "behind it. The validator goes on by itself. If L1 has a checkpoint of " +
       "blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
   }),
@@ -147,6 +147,15 @@ export const validatingConditions = {
     message: ({ reason }) => reason,
     cure: ({ batch }) => surchargeCure(batch),
     usualCure: surchargeCure()
+  }),
+  SourceForeign: kind({
+    severity: "blocking",
+    meaning: "A validator's node is of another chain: it lacks the block at which the rollup starts. The validator signs nothing.",
+    facts: { ...facts, next },
+    message: ({ next, reason }) => withNext(`--source leads to another chain: ${reason}`, next),
+    cure: () =>
+      "Name a node of the rollup's own chain in `--source`. If the address is right, check the proxy or the DNS record " +
+      "behind it, and the network that the node was started for. The validator goes on by itself."
   }),
   SourceForked: kind({
     severity: "blocking",

@@ -7,8 +7,9 @@
 import { TopicValidatorResult } from "@libp2p/gossipsub"
 import type { Connection, Stream } from "@libp2p/interface"
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
-import { Clock, Effect, FiberSet, Latch, Layer, Schema, type Scope, Semaphore } from "effect"
+import { Clock, Effect, FiberSet, Latch, Layer, Runtime, Schema, type Scope, Semaphore } from "effect"
 import { runForEach } from "effect/Stream"
+import { listenCure, listenExitCode, listenProblem } from "../../domain/ListenFault.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { AddressBook } from "./discovery/AddressBook.ts"
 import { Dialer } from "./discovery/Dialer.ts"
@@ -17,6 +18,7 @@ import { collectRecords } from "./discovery/PeerRecords.ts"
 import { peersProtocol } from "./discovery/PeersProtocol.ts"
 import { ProverPeers } from "./discovery/ProverPeers.ts"
 import { systemResolver } from "./discovery/Resolver.ts"
+import { stampProtocol, Twins } from "./discovery/Twins.ts"
 import { AnswerFailed, fetchFrom } from "./Fetching.ts"
 import { type AddressMalformed, parseAddress } from "./libp2p/Addresses.ts"
 import { answerOn, ask, fetchProtocol } from "./libp2p/FetchProtocol.ts"
@@ -30,19 +32,22 @@ import { type FileAnswer, PeerId, ProofGossip, type Verdict } from "./ProofGossi
 import { Reception } from "./Reception.ts"
 
 /** The node cannot listen for other provers, for example because another program uses the port. */
-export class GossipUnavailable extends Schema.TaggedError<GossipUnavailable>()("GossipUnavailable", { reason: Schema.String }) {
+export class GossipUnavailable extends Schema.TaggedError<GossipUnavailable>()("GossipUnavailable", {
+  listen: Schema.Array(Schema.String),
+  reason: Schema.String
+}) {
+  override readonly [Runtime.errorExitCode]: number = listenExitCode(this.reason)
+
   override get message() {
-    return `cannot listen for peers: ${this.reason}; change \`gossip.listen\``
+    const problem = listenProblem(`the port of ${this.listen.join(" or ")}`, this.reason)
+    return `cannot listen for peers: ${problem}: ${listenCure(this.reason, "in `gossip.listen`")}`
   }
 }
 
-/** Extracts the reason from a libp2p error, whose message may include a stack trace. */
-const whyNot = (listen: ReadonlyArray<string>, cause: unknown): string => {
+/** Extracts the system's error from a libp2p error, whose message may include a stack trace. */
+const whyNot = (cause: unknown): string => {
   const text = cause instanceof Error ? cause.message : String(cause)
-  const addresses = listen.join(" or ")
-  if (/EADDRINUSE/.test(text)) return `the port of ${addresses} is in use`
-  if (/EADDRNOTAVAIL/.test(text)) return `this machine has no address like ${addresses}`
-  return text.split("\n", 1)[0]!
+  return /\b(listen|getaddrinfo) E[A-Z_]+\b.*/.exec(text)?.[0] ?? text.split("\n", 1)[0]!
 }
 
 const results: Record<Verdict, TopicValidatorResult> = {
@@ -110,13 +115,21 @@ export const make = Effect.fnUntraced(function*(
   const clock = yield* Clock.Clock
   const provers = new ProverPeers(options.domain)
   const book = new AddressBook((peer) => provers.has(peer))
+  const twins: Twins = new Twins(options, {
+    self,
+    key: privateKey,
+    connections,
+    isBootstrap: (peer) => dialer.isBootstrap(peer),
+    ownAddresses: () => dialer.ownAddresses,
+    dial: (address, signal) => started.dial(address, { signal })
+  })
   const dialer = new Dialer(
     { ...options, bootstrap },
     {
       self,
       book,
       connections,
-      dial: (address, signal) => started.dial(address, { signal }),
+      dial: (address, signal) => twins.dial(address, signal),
       resolve: systemResolver(),
       refuses: (peer) => reception.scores.refuses(peer),
       hasJoined: (peer) => subscribers().has(peer),
@@ -126,6 +139,7 @@ export const make = Effect.fnUntraced(function*(
   const hooks: NodeHooks = {
     connections,
     isPreferred: (peer) => dialer.isBootstrap(peer) || provers.has(peer),
+    onArrival: () => twins.noteArrival(),
     onLocalPeer: ({ id, multiaddrs }) =>
       dialer.learn({ peer: idOf(id), addresses: multiaddrs.map(String), sequence: 0n }, "local", clock.currentTimeMillisUnsafe())
   }
@@ -133,7 +147,7 @@ export const make = Effect.fnUntraced(function*(
   const started: Node = yield* Effect.acquireRelease(
     Effect.tryPromise({
       try: () => startNode(options, privateKey, reception, hooks),
-      catch: (cause) => new GossipUnavailable({ reason: whyNot(options.listen, cause) })
+      catch: (cause) => new GossipUnavailable({ listen: options.listen, reason: whyNot(cause) })
     }),
     (started) => Effect.ignore(Effect.timeout(Effect.tryPromise(() => Promise.resolve(started.stop())), stopTime))
   )
@@ -204,11 +218,13 @@ export const make = Effect.fnUntraced(function*(
     )
   }
   yield* handle(peersProtocol, { maxInboundStreams: 2, maxOutboundStreams: 2 }, (stream, id, onBytes) => exchange.answerOn(stream, id, onBytes))
+  yield* handle(stampProtocol, { maxInboundStreams: 2, maxOutboundStreams: 2 }, (stream, id, onBytes) => twins.answerOn(stream, id, onBytes))
 
   const follow = (later: ReadonlyArray<string>) => Effect.map(Effect.forEach(later, parseAddress), (all) => dialer.stayWith(all))
   yield* superviseLoops({
     ...options.laterBootstrap && { "follower of the bootstrap peers": runForEach(options.laterBootstrap, follow) },
-    "dialer of peers": dialer.run()
+    "dialer of peers": dialer.run(),
+    "search for twins": twins.run()
   })
 
   const askPeer = ({ connection, id }: ReturnType<typeof peers>[number], request: FetchRequest) =>

@@ -28,7 +28,7 @@ import type { FinalSignal } from "./FinalSignal.ts"
 import type { FinalTimes } from "./FinalTimes.ts"
 import type { L1Follower } from "./L1Follower.ts"
 import { LedgerReader, type ReaderParts } from "./LedgerReader.ts"
-import { compareBlock, compareWithNode, firstDropped } from "./NodeCheck.ts"
+import { compareBlock, compareWithNode, firstDropped, whyOtherChain } from "./NodeCheck.ts"
 import { keptBatches } from "./PeerCopy.ts"
 import { batchUnit, rangeText } from "../../domain/BatchWords.ts"
 
@@ -390,7 +390,7 @@ export class BatchMaker {
   #endAlarms(head: number): Effect.Effect<void> {
     // A node that is always a minute late makes batches, too.
     const caughtUp = Making.parentNumber(this.#state.work) < head ? Effect.void : isOver("SourceBehind")
-    const ended = isOver("StepFailing", "RevertNotFinal", "SourceForked", "SourcePruned", "SourceRestarted", "TotalsTooLow")
+    const ended = isOver("StepFailing", "RevertNotFinal", "SourceForeign", "SourceForked", "SourcePruned", "SourceRestarted", "TotalsTooLow")
     return Effect.all([ended, isOver("L1FinalityStalled", "SurchargeUnknown"), caughtUp], { discard: true })
   }
 
@@ -431,8 +431,16 @@ export class BatchMaker {
   ): Doing<void, StoreFault> {
     const facts = yield* this.#facts()
     const restart = height !== undefined && { next: Making.nextOnL1(facts), height }
-    yield* see({ _tag: code, reason, ...restart })
+    yield* code === "SourceBehind" ? this.#seeDisagreement({ _tag: code, reason }, facts) : see({ _tag: code, reason, ...restart })
     if (code === "SourceBehind" && (yield* this.#copyIfLost(facts))) this.#goOnFromNewest()
+  })
+
+  /** A wrong address is far more likely than a disaster of the chain, so it is ruled out first. */
+  readonly #seeDisagreement = Effect.fnUntraced(function*(this: BatchMaker, condition: Condition, facts: Making.Facts): Doing<void, never> {
+    const reason = yield* Effect.orElseSucceed(whyOtherChain(this.#parts.source, this.#parts.store), () => undefined)
+    if (reason === undefined) return yield* Effect.andThen(isOver("SourceForeign"), see(condition))
+    yield* isOver("SourceBehind", "SourceForked")
+    yield* see({ _tag: "SourceForeign", reason, next: Making.nextOnL1(facts) })
   })
 
   /** Says where the node has left the stored batches, and goes back to compute them again from there. */
@@ -449,7 +457,7 @@ export class BatchMaker {
     const first = Making.firstInDispute(this.#state, facts)
     const next = Making.nextOnL1(facts)
     const reason = first < next ? yield* this.#explainContradiction(first, facts) : sign
-    yield* see({ _tag: "SourceForked", reason, ...first <= facts.tip && { next } })
+    yield* this.#seeDisagreement({ _tag: "SourceForked", reason, ...first <= facts.tip && { next } }, facts)
 
     yield* this.#copyIfLost(facts)
     signal.forget()

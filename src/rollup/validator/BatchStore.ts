@@ -78,12 +78,12 @@ export class BatchStore {
   /** The changes of terms that the batches were computed with. */
   changes: TermChanges = []
   readonly #sql: SqlClient.SqlClient
-  readonly #genesis: Batch
+  readonly genesis: Batch
   readonly #writer = Semaphore.makeUnsafe(1)
 
   private constructor(sql: SqlClient.SqlClient, genesis: Batch) {
     this.#sql = sql
-    this.#genesis = genesis
+    this.genesis = genesis
     this.standing = { oldest: 0, newest: genesis, confirmed: genesis, contradicted: undefined, restarted: undefined }
   }
 
@@ -168,7 +168,7 @@ export class BatchStore {
   ): Effect.fn.Return<void, StoreFault> {
     // A validator that began with a copy may have no earlier batch.
     const [older] = yield* this.#sql`SELECT 1 FROM batch WHERE number <= ${kept} LIMIT 1`
-    const row = { number: 0, hash: this.#genesis.header.hash, json: batches.encode(this.#genesis) }
+    const row = { number: 0, hash: this.genesis.header.hash, json: batches.encode(this.genesis) }
     const refill = older === undefined ? this.#sql`INSERT INTO batch ${this.#sql.insert(row)}` : Effect.void
     yield* this.#change(Effect.all([also, this.#setAside(kept), refill]))
     const { number } = this.standing.newest.header

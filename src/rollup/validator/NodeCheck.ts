@@ -30,6 +30,21 @@ export const compareWithNode = (source: Source, final: number, batch: Batch): Ef
   return compareBlock(source, final, { hash, height: batch.height, stateRoot, timestamp })
 }
 
+/**
+ * Says why the node is of another chain altogether, as after a mistake in an address. A fork shares the rollup's first
+ * block. A chain that has restarted from a new genesis lacks that block too, but has the one at which the ledger restarted.
+ */
+export const whyOtherChain = Effect.fnUntraced(function*(
+  source: Source,
+  { genesis, standing: { restarted } }: BatchStore
+): Effect.fn.Return<string | undefined, SourceFault> {
+  const final = yield* source.finalHeight
+  for (const batch of restarted === undefined ? [genesis] : [genesis, restarted]) {
+    if ((yield* compareWithNode(source, final, batch)) !== "other") return undefined
+  }
+  return `the rollup starts at block ${genesis.height} with the hash ${genesis.header.transactionsRoot}, which the node lacks`
+})
+
 /** The first batch from a number on that the node contradicts. A block's hash covers all before it, so this bisects. */
 export const firstDropped = Effect.fnUntraced(function*(
   source: Source,

@@ -43,6 +43,7 @@ const unprovable = "\"A batch that cannot be proven\" in docs/rollup/recovery.md
 const hurtProvers = new Set([
   "CheckpointDiffers",
   "ClientUnsafe",
+  "SourceForeign",
   "SourceForked",
   "SourcePruned",
   "SourceUnfit",

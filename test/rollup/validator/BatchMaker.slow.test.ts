@@ -20,6 +20,7 @@ for (
     ["SourceBehind", { final: 2 }, 30],
     ["SourcePruned", { final: 8, oldest: 7 }, 30],
     ["SourceForked", { final: 8, fork: 3 }, 25],
+    ["SourceForeign", { final: 8, fork: 0 }, 25],
     ["SourceRestarted", { final: 8, blocks: { 5: { parentHash: toHex32(0n) } } }, 30],
     ["SourceIdle", {}, 930]
   ]
@@ -35,6 +36,24 @@ for (
     yield* assertRight(validator, 9)
   })
 }
+
+test("names a node of another chain, also a shorter one, and offers no cure for a disaster", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(6)
+  yield* world.settle(right, 4)
+  for (const final of [20, 2]) {
+    yield* world.after(60, { final, fork: 0 })
+    const [{ cure, message }] = yield* validator.alarms()
+    assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [["SourceForeign"], []])
+    assert.match(message, /^--source leads to another chain: the rollup starts at block 0/)
+    assert.notMatch(cure, /stolen|restart|resync/i)
+  }
+  yield* world.after(60, { final: 8, fork: 3 })
+  assert.deepStrictEqual(yield* validator.codes(), ["SourceForked"])
+  yield* world.after(360, { final: 9, fork: undefined })
+  assert.isEmpty(yield* validator.codes())
+  yield* assertRight(validator, 9)
+})
 
 test("is blocked by a block from the future, and tells the poster whose clock is ahead", function*(world, validator) {
   yield* world.after(70, { final: 1, blocks: { 1: { timestamp: 7_200n } } })

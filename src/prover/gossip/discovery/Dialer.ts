@@ -68,6 +68,7 @@ export class Dialer {
   readonly #options: DialerOptions
   readonly #ports: DialerPorts
   #bootstrap: ReadonlyArray<BootstrapPeer> = []
+  #ownAddresses: ReadonlyArray<Multiaddr> = []
   /** The zones of the bootstrap addresses. */
   readonly #openZones = new Set<Zone>()
   /** The outgoing connections beside those to bootstrap peers. A long list of these leaves half of them. */
@@ -86,11 +87,17 @@ export class Dialer {
     const { outbound } = this.#options
     const peers = addresses.map((address) => this.#bootstrap.find((it) => it.address.equals(address)) ?? bootstrapPeerAt(address))
     const distinct = new Map(peers.map((it) => [it.peer ?? `${it.address}`, it]))
+    this.#ownAddresses = addresses.filter((address) => bootstrapPeerAt(address).peer === this.#ports.self)
     distinct.delete(this.#ports.self)
     this.#bootstrap = [...distinct.values()]
     this.#places = Math.max(outbound - distinct.size, Math.floor(outbound / 2))
     this.#openZones.clear()
     for (const address of addresses) this.#openZones.add(zoneOf(hostOf(address)))
+  }
+
+  /** The bootstrap addresses that end with this node's peer id. */
+  get ownAddresses(): ReadonlyArray<Multiaddr> {
+    return this.#ownAddresses
   }
 
   isBootstrap(peer: PeerId): boolean {

@@ -132,6 +132,8 @@ export interface NodeHooks {
   /** Whether a peer keeps its place among the incoming connections. */
   readonly isPreferred: (peer: PeerId) => boolean
   readonly onLocalPeer: (peer: PeerInfo) => void
+  /** Hears of each incoming connection, before its handshake. */
+  readonly onArrival: () => void
 }
 
 /** Reports only the peers that mDNS finds. libp2p's own event also has the addresses that any stranger claims. */
@@ -166,9 +168,10 @@ export const startNode = (
   options: Libp2pGossipOptions,
   privateKey: PrivateKey,
   reception: Reception,
-  { connections, isPreferred, onLocalPeer }: NodeHooks
+  { connections, isPreferred, onArrival, onLocalPeer }: NodeHooks
 ): Promise<Node> => {
   const addresses = ownAddresses(options, privateKey)
+  const admission = makeAdmission(connections, options.inbound, reception, isPreferred)
   return createLibp2p({
     privateKey,
     addresses: { listen: [...options.listen], announceFilter: addresses.filter },
@@ -186,7 +189,11 @@ export const startNode = (
     },
     connectionGater: {
       denyDialPeer: (peer) => reception.scores.refuses(idOf(peer)),
-      ...makeAdmission(connections, options.inbound, reception, isPreferred)
+      ...admission,
+      denyInboundConnection: (connection) => {
+        onArrival()
+        return admission.denyInboundConnection!(connection)
+      }
     },
     services: { addresses: addresses.service, identify: identify(), pubsub: makeGossipsub(options, reception) }
   })
