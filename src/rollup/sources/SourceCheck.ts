@@ -52,10 +52,18 @@ const gethFlags = "Run geth 1.17.2 or newer with `--gcmode archive --state.schem
   "geth cannot change the scheme of its data. So unless the node already has the scheme `hash`, sync a second one " +
   "with these flags and `--syncmode full` into an empty `--datadir`, and name it with --source once it has caught up."
 
+/** An L2 keeps its client, because a geth can follow it. Every validator needs that geth only to count a schedule's work. */
+const gethBeside = (schedule: GasSchedule | undefined): string =>
+  "The chain can keep its client, such as reth, Erigon or Nethermind. " +
+  (schedule === undefined
+    ? "Only one validator, which may run without a key, must read from a geth that follows the chain. "
+    : "Under its gas schedule, every validator must read from a geth that follows the chain. ") +
+  gethFlags
+
 const countingCommand = "Update the source's command, so that it counts all work of the schedule, and give it an archive node."
 
 const sameTracers = "One transaction could make validators disagree, which stops checkpoints. " +
-  "Under a gas schedule, run geth at every validator."
+  "Under a gas schedule, run geth at every validator. The chain itself can keep its client."
 
 const uncappedGas = limit(
   "the chain lacks Osaka's cap on a transaction's gas (EIP-7825), so tracing a large one can outlast geth's 30 seconds",
@@ -136,9 +144,9 @@ const checkWitness = Effect.fnUntraced(function*(source: Source, height: number)
   )
 })
 
-const checkParts = Effect.fnUntraced(function*(call: Call, { stateRoot }: SourceBlock): Checking {
+const checkParts = Effect.fnUntraced(function*(call: Call, { stateRoot }: SourceBlock, cure: string): Checking {
   if (Option.isSome(yield* evmPart(call, stateRoot))) return ok("the node finds trie nodes by their hashes")
-  return fault("the node finds no trie node by its hash, so one transaction could make a batch unprovable", gethFlags)
+  return fault("the node finds no trie node by its hash, so one transaction could make a batch unprovable", cure)
 })
 
 /** A validator that was down for a while must count older blocks, too. */
@@ -185,7 +193,7 @@ const examineCounting = Effect.fnUntraced(function*(
   schedule: GasSchedule,
   final: SourceBlock
 ): Effect.fn.Return<ReadonlyArray<SourceFinding>> {
-  const cure = source.evm === undefined ? countingCommand : gethFlags
+  const cure = source.evm === undefined ? countingCommand : gethBeside(schedule)
   const surcharges = yield* examine("surcharges", checkSurcharges(source, schedule, final), cure)
   return surcharges.result === "fault" ? [surcharges] : [surcharges, ...yield* examineTracers(source, schedule)]
 })
@@ -202,11 +210,12 @@ const examineEvm = Effect.fnUntraced(function*(
   const rules = final.height < 1 ? Effect.succeed(unchecked("only the genesis is final")) : checkRules(call, source, final)
   const chain = [yield* examine("chain id", checkChainId(call, final, expected)), client, yield* examine("rules", rules)]
   if (source.witness === undefined) return chain
+  const cure = gethBeside(expected.schedule)
   return [
     ...chain,
-    yield* examine("witnesses", witnessOf(final.height), gethFlags),
-    yield* examine("old witnesses", witnessOf(old), gethFlags),
-    yield* examine("missing parts of witnesses", checkParts(call, final), gethFlags)
+    yield* examine("witnesses", witnessOf(final.height), cure),
+    yield* examine("old witnesses", witnessOf(old), cure),
+    yield* examine("missing parts of witnesses", checkParts(call, final, cure), cure)
   ]
 })
 
