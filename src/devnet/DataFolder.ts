@@ -14,10 +14,10 @@ export const openDataFolder = Effect.fnUntraced(function*(
   const path = data === undefined ? "the system's temporary folder" : resolve(data)
   const unusable = (reason: string) => () => new DataFolderUnusable({ path, reason })
   if (data === undefined) {
-    return yield* Effect.mapError(fs.makeTempDirectoryScoped({ prefix: "lignum-" }), unusable("cannot create a folder there"))
+    return yield* Effect.mapError(fs.makeTempDirectoryScoped({ prefix: "lignum-" }), unusable("this user cannot create a folder there"))
   }
   yield* Effect.mapError(fs.makeDirectory(path, { recursive: true }), unusable("it is not a folder and cannot be created"))
-  yield* Effect.mapError(fs.access(path, { readable: true, writable: true }), unusable("it is not readable and writable"))
+  yield* Effect.mapError(fs.access(path, { readable: true, writable: true }), unusable("this user may not read and write it"))
   yield* markFolder(path, "ledger.db")
   return path
 })

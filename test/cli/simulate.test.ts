@@ -95,7 +95,7 @@ describe("lignum simulate", () => {
     const scenario = written("named.json", { duration: "20 minutes", provers: [{ name: "<b>ours</b>", count: 3 }] })
     await simulate("--scenario", scenario, "--fees", "fitted", "--report", join(folder, "report.html"))
     const page = readFileSync(join(folder, "report.html"), "utf8")
-    expect(page).toMatch(/<h1>The rollup is .*Values to deploy.*<td>150 gwei.*Daily cost.*<svg.*your rollup/s)
+    expect(page).toMatch(/<h1>The rollup is .*Values to deploy.*>150 gwei.*Daily cost.*<svg.*your rollup/s)
     expect(page).not.toMatch(/<b>|<script|NaN|undefined/)
   })
 

@@ -2,16 +2,25 @@
  * Shows a rollup in a terminal: the verdict, the alarms, and then the figures.
  */
 import { alarmLines, bold, dim, marked, wrap } from "../../platform/monitor/Terminal.ts"
-import { moneyFigures, progressText, proverCells, proverColumns, proversText, roleFigures, settlingFigures, wayOf } from "../../rollup/watch/Figures.ts"
+import {
+  moneyFigures,
+  progressText,
+  proverCells,
+  proverColumns,
+  proverName,
+  proversText,
+  roleFigures,
+  settlingFigures,
+  wayOf
+} from "../../rollup/watch/Figures.ts"
 import type { Status, Summary } from "../../rollup/watch/Status.ts"
 import { moment, table } from "./output.ts"
 import { withPlainTexts } from "../../platform/errors/PlainText.ts"
 import { mockWarning } from "../../domain/MockProofs.ts"
-import { devnetName } from "../../domain/DevnetNames.ts"
 
-const figureLines = (summary: Summary): ReadonlyArray<string> =>
+const figureLines = (summary: Summary, chainId: number): ReadonlyArray<string> =>
   table(
-    [...settlingFigures(summary), ...moneyFigures(summary), ...roleFigures(summary)].flatMap(({ address, name, note, value }) => [
+    [...settlingFigures(summary), ...moneyFigures(summary), ...roleFigures(summary, chainId)].flatMap(({ address, name, note, value }) => [
       [dim(name), bold(value), note],
       ...address === undefined ? [] : [[dim(" "), bold(" "), address]]
     ]),
@@ -20,7 +29,7 @@ const figureLines = (summary: Summary): ReadonlyArray<string> =>
 
 const proverLines = (summary: Summary, chainId: number, columns: number): ReadonlyArray<string> => {
   const rows = summary.provers.map((prover) => {
-    const name = columns < 120 ? devnetName(prover.address, chainId) ?? prover.address.slice(0, 8) : prover.address
+    const name = columns < 120 ? proverName(prover.address, chainId) : prover.address
     return [name, ...proverCells(summary, prover), prover.isRegistered === false ? "unregistered" : ""]
   })
   const [head = "", ...body] = table([["prover", ...proverColumns(summary), ""], ...rows], Infinity)
@@ -37,7 +46,7 @@ const allLines = (status: Status, columns: number): ReadonlyArray<string> => {
   if (rollup === null || readAt === null) return top
   const progress = isStale ? `The rollup's state is unknown. The figures are from ${moment(readAt)} UTC.` : progressText(rollup)
   const way = `Last blocks: ${wayOf(rollup).map(([step, height]) => `${step} ${height}`).join(" > ")}`
-  return [...top, "", progress, way, "", ...figureLines(rollup), "", ...proverLines(rollup, chainId, columns)]
+  return [...top, "", progress, way, "", ...figureLines(rollup, chainId), "", ...proverLines(rollup, chainId, columns)]
 }
 
 export const watchLines = (status: Status, columns: number): ReadonlyArray<string> => {

@@ -31,6 +31,9 @@ export interface Programs {
   readonly run: (name: string, words: ReadonlyArray<string>) => Effect.Effect<string, ProgramEnded>
 }
 
+/** The commands that ask the chain's node. The others would warn of a variable that they ignore. */
+const readsSource = new Set(["deploy", "validator"])
+
 const logging = `echo $$ > "$0.pid"; exec "$@" >> "$0.log" 2>&1`
 
 /** @param source goes into a variable, because a URL may have a password */
@@ -44,7 +47,7 @@ export const programsIn = (folder: string, source: string): Programs => {
   const start: Programs["start"] = Effect.fnUntraced(function*(name, words) {
     appendFileSync(logOf(name), `${shellCommand("lignum", ...words).slice(1, -1)}\n`)
     yield* Effect.addFinalizer(() => Effect.sync(() => rmSync(join(folder, `${name}.pid`), { force: true })))
-    const env = { ...environment(), LIGNUM_SOURCE_URL: source }
+    const env = { ...environment(), ...readsSource.has(words[0]!) && { LIGNUM_SOURCE_URL: source } }
     const child = yield* runWatched(["sh", "-c", logging, join(folder, name), process.execPath, main, ...words], { env })
     const exit = Effect.callback<void>((resume) => void child.once("exit", () => resume(Effect.void)))
     const exiting = yield* Effect.forkScoped(exit, { startImmediately: true })

@@ -28,17 +28,31 @@ td:not(:last-child) { white-space: pre }
 figure { margin: 0 0 1rem; min-width: 0 }
 svg { width: 100%; height: auto }
 details { font-size: .85rem }
+@media (max-width: 48rem) {
+  .stacked :is(table, tbody, tr, td) { display: block }
+  .stacked tr:first-child { display: none }
+  .stacked tr { padding: .4rem 0; border-bottom: 1px solid #e3e3e3 }
+  .stacked tr td:nth-child(n) { min-width: 0; padding: 0; border: 0; white-space: normal; overflow-wrap: anywhere; text-align: left }
+  .stacked td:first-child { font-weight: 600 }
+  .stacked td:empty { display: none }
+  .stacked td + td::before { content: attr(data-column) ": "; color: #666 }
+}
 `
 
-const element = (tag: string) => (text: string): string => {
-  return `<${tag}>${escaped(text).replace(/`([^`]+)`/g, "<code>$1</code>")}</${tag}>`
+const element = (tag: string, attributes = "") => (text: string): string => {
+  return `<${tag}${attributes}>${escaped(text).replace(/`([^`]+)`/g, "<code>$1</code>")}</${tag}>`
 }
 
 const paragraph = element("p")
 
-const tableOf = (kind: "figures" | "words", rows: Summary.Rows): string => {
-  const lines = rows.map((row, i) => `<tr>${row.map(element(i === 0 ? "th" : "td")).join("")}</tr>`)
-  return `<div class="table ${kind}" tabindex="0"><table>${lines.join("\n")}</table></div>`
+/** On a phone, a `stacked` table shows a row's cells below each other, each with the name of its column. */
+const tableOf = (kind: "figures" | "words", rows: Summary.Rows, layout: "stacked" | "scrolling" = "stacked"): string => {
+  const [head = [], ...body] = rows
+  const cell = (text: string, i: number): string => {
+    return element("td", layout === "stacked" && i > 0 ? ` data-column="${escaped(head[i] ?? "")}"` : "")(text)
+  }
+  const lines = [head.map(element("th")), ...body.map((row) => row.map(cell))].map((cells) => `<tr>${cells.join("")}</tr>`)
+  return `<div class="table ${kind} ${layout}" tabindex="0"><table>${lines.join("\n")}</table></div>`
 }
 
 const exactFee = (wei: bigint): string => `${formatGwei(wei)} gwei`
@@ -75,7 +89,7 @@ const valuesOf = ({ cases }: Answer): string => {
 }
 
 const figureOf = (chart: Chart): string => {
-  const numbers = `<details><summary>The numbers</summary>${tableOf("figures", rowsOf(chart))}</details>`
+  const numbers = `<details><summary>The numbers</summary>${tableOf("figures", rowsOf(chart), "scrolling")}</details>`
   return `<figure>${chartPicture(chart)}${numbers}</figure>`
 }
 

@@ -7,6 +7,7 @@ import { countOf } from "../../domain/CountText.ts"
 import { shareText } from "../../domain/ShareText.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { ProverRecord, Runway, Status, Summary } from "./Status.ts"
+import { devnetName } from "../../domain/DevnetNames.ts"
 
 export interface Figure {
   readonly name: string
@@ -151,14 +152,17 @@ export const moneyFigures = (summary: Summary): ReadonlyArray<Figure> => {
   ]
 }
 
+/** A prover's short name. A devnet's provers have the same names everywhere. */
+export const proverName = (address: string, chainId: number): string => devnetName(address, chainId) ?? address.slice(0, 8)
+
 const shownMisses = 6
 
-function* bookingFigures(summary: Summary, booked: NonNullable<Summary["bookedRuns"]>): Generator<Figure> {
+function* bookingFigures(summary: Summary, chainId: number, booked: NonNullable<Summary["bookedRuns"]>): Generator<Figure> {
   const { count, missed, next } = booked
   const { one } = unitIn(summary)
   if (next === null) yield { name: "next leader", value: "none", note: "no prover has booked a run, so any may settle" }
   else {
-    const holder = (name: string, address: typeof next.leader, note: string): Figure => ({ name, value: address.slice(0, 8), note, address })
+    const holder = (name: string, address: typeof next.leader, note: string): Figure => ({ name, value: proverName(address, chainId), note, address })
     yield holder("next leader", next.leader, `leads up to ${one} ${next.lastBlock}; provers have booked ${countOf(count, "run")}`)
     if (next.deputy) yield holder("its deputy", next.deputy, "it may settle if the leader is late")
   }
@@ -169,7 +173,7 @@ function* bookingFigures(summary: Summary, booked: NonNullable<Summary["bookedRu
 }
 
 /** Who decides, who leads, and who should lead and does not. */
-export function* roleFigures(summary: Summary): Generator<Figure> {
+export function* roleFigures(summary: Summary, chainId: number): Generator<Figure> {
   const { absentLeaders, bookedRuns, governance } = summary
   const { governor, pendingGovernor, quorum, validators } = governance
   const signers = `${quorum} of ${validators} validators`
@@ -179,7 +183,7 @@ export function* roleFigures(summary: Summary): Generator<Figure> {
   if (pendingGovernor) {
     yield { name: "next governor", value: "named", note: "it can take the role at any time", address: pendingGovernor }
   }
-  if (bookedRuns) return yield* bookingFigures(summary, bookedRuns)
+  if (bookedRuns) return yield* bookingFigures(summary, chainId, bookedRuns)
   for (const address of absentLeaders) {
     yield { name: "leader", value: "absent", note: "its runs are late; ask it to restart its node, or to leave", address }
   }

@@ -20,5 +20,7 @@ it("the report shows its charts on a phone, without any request", async ({ skip 
   expect(await page.getByRole("img", { name: "How long users wait, 1 gwei" }).isVisible()).toBe(true)
   expect(await page.locator("main").innerText()).toMatch(/^The rollup is live at 1 gwei.*<b>provers<\/b>/s)
   expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390)
+  const hidden = "[...document.querySelectorAll('main > .table')].map((table) => table.scrollWidth - table.clientWidth)"
+  expect(new Set(await page.evaluate(hidden)), "no table scrolls sideways").toEqual(new Set([0]))
   expect(faults).toEqual([])
 }, 120_000)

@@ -55,7 +55,7 @@ const Rollup = (known: Status): VNode => {
         {history && <Waits history={history} planned={rollup.progress.plannedWait} />}
         <IdleClock {...rollup} />
         <FigurePanels figures={moneyFigures(rollup)} alarms={alarms} />
-        <FigurePanels figures={[...roleFigures(rollup)]} alarms={alarms} />
+        <FigurePanels figures={[...roleFigures(rollup, chainId.value)]} alarms={alarms} />
         <div class="panels wide">
           <Provers {...rollup} />
           <Backlog {...rollup} />

@@ -24,41 +24,46 @@ const purposes: Readonly<Record<Purpose, string>> = {
 
 const sum = (amounts: ReadonlyArray<bigint>): bigint => amounts.reduce((total, each) => total + each, 0n)
 
-const Sums = ({ profit }: { readonly profit: Profit }): VNode => (
-  <Panel title="Profit">
-    <p class="figure">
-      <Ether wei={BigInt(profit.credited) - sum([...Object.values(profit.gas), profit.proofs ?? "0"].map(BigInt))} />
-      <span class="unit">after gas{profit.proofs !== undefined && " and proofs"}</span>
-    </p>
-    <dl class="sums">
-      <dt>Credited</dt>
-      <dd>
-        <Ether wei={profit.credited} />
-      </dd>
-      {Object.entries(profit.gas).filter(([, wei]) => wei !== "0").map(([purpose, wei]) => (
-        <>
-          <dt>{purposes[purpose as Purpose]}</dt>
-          <dd>
-            <Ether wei={-BigInt(wei)} />
-          </dd>
-        </>
-      ))}
-      {profit.proofs !== undefined && (
-        <>
-          <dt>Proofs from a service</dt>
-          <dd>
-            <Ether wei={-BigInt(profit.proofs)} />
-          </dd>
-        </>
-      )}
-    </dl>
-    <p class="note">
-      {[`Since ${clockTime(profit.since)}, before the cost of ${profit.proofs === undefined ? "proving" : "own machines"}`, ...profitCaveats(profit)].join(
-        "; "
-      )}.
-    </p>
-  </Panel>
-)
+const Sums = ({ profit }: { readonly profit: Profit }): VNode => {
+  const spent = sum([...Object.values(profit.gas), profit.proofs ?? "0"].map(BigInt))
+  // All amounts have the unit of the turnover, so that they add up at a glance.
+  const beside = BigInt(profit.credited) + spent
+  return (
+    <Panel title="Profit">
+      <p class="figure">
+        <Ether wei={BigInt(profit.credited) - spent} beside={beside} />
+        <span class="unit">after gas{profit.proofs !== undefined && " and proofs"}</span>
+      </p>
+      <dl class="sums">
+        <dt>Credited</dt>
+        <dd>
+          <Ether wei={profit.credited} beside={beside} />
+        </dd>
+        {Object.entries(profit.gas).filter(([, wei]) => wei !== "0").map(([purpose, wei]) => (
+          <>
+            <dt>{purposes[purpose as Purpose]}</dt>
+            <dd>
+              <Ether wei={-BigInt(wei)} beside={beside} />
+            </dd>
+          </>
+        ))}
+        {profit.proofs !== undefined && (
+          <>
+            <dt>Proofs from a service</dt>
+            <dd>
+              <Ether wei={-BigInt(profit.proofs)} beside={beside} />
+            </dd>
+          </>
+        )}
+      </dl>
+      <p class="note">
+        {[`Since ${clockTime(profit.since)}, before the cost of ${profit.proofs === undefined ? "proving" : "own machines"}`, ...profitCaveats(profit)].join(
+          "; "
+        )}.
+      </p>
+    </Panel>
+  )
+}
 
 /** An axis names its ends by their distance from now, because a time of day comes again each day. */
 const scales = {
