@@ -238,7 +238,7 @@ export const devnet = Command.make(
     { command: "lignum devnet --source http://127.0.0.1:9545", description: "Settle your own chain; its files stay in ./rehearsal" },
     { command: "lignum devnet --until-updates 2 --json", description: "Stop after two updates and print what happened" },
     { command: "lignum devnet --operators 1", description: "Run a single prover operator on all cores" },
-    { command: "lignum devnet --operators 1 --hosts 3", description: "Run one operator on three hosts, any of which may die" },
+    { command: "lignum devnet --operators 1 --hosts 3", description: "Run one operator on three hosts; the key k kills one" },
     { command: "lignum devnet --scenario fallback --json", description: "Play a scenario and print what was seen" },
     { command: "lignum devnet --data ./devnet", description: "Keep everything in a folder, and resume from it next time" }
   ])

@@ -9,8 +9,8 @@ import { isBlocking } from "../platform/monitor/Health.ts"
 import { wrap } from "../platform/monitor/Terminal.ts"
 import { columnsOf } from "./support/layout.ts"
 import { json } from "./support/output.ts"
-import { askNode, runningNode } from "./support/runningNode.ts"
 import { statusLines } from "./support/statusLines.ts"
+import { watchedNode, watchNode } from "./support/watchedNode.ts"
 
 const encode = Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(NodeState)))
 
@@ -47,9 +47,9 @@ const showLive = Effect.fnUntraced(function*<E>(states: Stream.Stream<NodeState,
 
 export const status = Command.make(
   "status",
-  { ...runningNode, check, json },
+  { ...watchedNode, check, json },
   Effect.fn(function*({ check, json, ...given }) {
-    const node = yield* askNode(given)
+    const node = yield* watchNode(given)
     if (!json && !check && process.stdout.isTTY) {
       yield* showLive(node.states)
       return yield* Console.error("the node has stopped")
@@ -62,6 +62,7 @@ export const status = Command.make(
 ).pipe(
   Command.withExamples([
     { command: "lignum status", description: "Watch the node on this machine" },
+    { command: "lignum status --database-file database.url", description: "Watch a cluster from any machine" },
     { command: "lignum status --config prover.json --json", description: "Print its state once, for programs" }
   ])
 )

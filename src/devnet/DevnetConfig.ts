@@ -166,12 +166,15 @@ export const defaultDevnet: DevnetConfig = {
   proverCommand: undefined
 }
 
+/** Number of an operator's hosts that can run the control roles. They come first. With two, one may die. */
+export const controlHosts = 2
+
 /** The devnet's data folder cannot be used. Nothing in it was changed. */
 export class DataFolderUnusable extends Schema.TaggedError<DataFolderUnusable>()("DataFolderUnusable", {
   path: Schema.String,
   reason: Schema.String
 }) {
   override get message() {
-    return `cannot use the data folder ${this.path}: ${this.reason}; check that this user may read and write it, or choose another with --data`
+    return `cannot use the data folder ${this.path}: ${this.reason}. You can choose another folder with --data`
   }
 }

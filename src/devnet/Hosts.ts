@@ -11,7 +11,7 @@ import { RoleTransport } from "../prover/rpc/RoleTransport.ts"
 import { Database } from "../prover/store/Database.ts"
 import { maxConnections } from "../prover/store/postgres/Sessions.ts"
 import { RoleLeases } from "../prover/store/RoleLeases.ts"
-import type { DevnetConfig } from "./DevnetConfig.ts"
+import { controlHosts, type DevnetConfig } from "./DevnetConfig.ts"
 import { makeHostProcess } from "./OperatorProcess.ts"
 import { startPostgres } from "./PostgresServer.ts"
 
@@ -30,9 +30,6 @@ export const openDatabase = Effect.fnUntraced(function*({ data, hosts, postgres 
   const server = yield* startPostgres({ folder: join(folder, "postgres"), settings: { max_connections: `${maxConnections * (hosts + others)}` } })
   return { url: server.url, server }
 })
-
-/** Number of hosts that can run the control roles. With two, one may die. */
-const controlHosts = 2
 
 /** Proving must leave enough CPU time to renew leases and run roles. Otherwise other hosts would consider a busy host dead. */
 export const hostNiceness = 10

@@ -1,7 +1,7 @@
 /**
  * Formats and writes the log of commands, one line per message, without stack traces.
  */
-import { Effect, Logger, type LogLevel, Option, References, Schema } from "effect"
+import { Effect, Logger, LogLevel, Option, References, Schema } from "effect"
 import { GlobalFlag } from "effect/cli"
 import { countOf } from "../../domain/CountText.ts"
 import { escapeControls, plainText } from "../../platform/errors/PlainText.ts"
@@ -68,9 +68,19 @@ const textOf: Writer<string> = (line, remedy) => {
   return process.stderr.isTTY ? terminalLines(line, remedy, columnsOf(process.stderr)).join("\n") : plainLine(line)
 }
 
-/** effect/cluster warns at each retry while shards move between hosts. Its errors, and lignum's alarms, name lasting faults. */
+/**
+ * effect/cluster warns at each retry while shards move between hosts, as in every join. Its errors, and lignum's alarms,
+ * name lasting faults. So these warnings count as lines for debugging.
+ */
 const isShardNoise = ({ facts, level, message }: LogLine): boolean =>
   level === "WARN" && (facts?.["module"] === "effect/cluster/Sharding" || message.startsWith("Shard lock storage"))
+
+const loggerTo = (write: Writer): Logger.Logger<unknown, void> =>
+  Logger.make((options) => {
+    const line = lineOf(options)
+    if (!isShardNoise(line)) return write(line, options.fiber.getRef(LoggedRemedy))
+    if (LogLevel.isLessThanOrEqualTo(options.fiber.getRef(References.MinimumLogLevel), "Debug")) write({ ...line, level: "DEBUG" })
+  })
 
 /**
  * Runs a program and sends its log to `write`.
@@ -80,7 +90,7 @@ const isShardNoise = ({ facts, level, message }: LogLine): boolean =>
 export const withLog = (usual: LogLevel.LogLevel, write: Writer) => <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.flatMap(Effect.serviceOption(GlobalFlag.LogLevel), (flag) =>
     effect.pipe(
-      Effect.provide(Logger.layer([Logger.make((options) => write(lineOf(options), options.fiber.getRef(LoggedRemedy)))])),
+      Effect.provide(Logger.layer([loggerTo(write)])),
       Effect.provideService(References.MinimumLogLevel, Option.getOrElse(Option.flatten(flag), () => usual))
     ))
 
@@ -98,11 +108,7 @@ const logTo = (stream: NodeJS.WriteStream, format: Writer<string>): Writer => {
   return (line, remedy) => write(format(line, remedy))
 }
 
-const writeText = logTo(process.stderr, textOf)
-
-export const logToStderr: Writer = (line, remedy) => {
-  if (!process.stderr.isTTY || !isShardNoise(line)) writeText(line, remedy)
-}
+export const logToStderr: Writer = logTo(process.stderr, textOf)
 
 /** Runs a program and writes its log as text to standard error. */
 export const withPlainLog = withLog("Info", logToStderr)

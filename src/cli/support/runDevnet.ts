@@ -5,7 +5,7 @@ import { Clock, Duration, Effect, Fiber, Option, Redacted, Runtime, Schema, Scop
 import logUpdate from "log-update"
 import { requireFresh } from "../../devnet/DataFolder.ts"
 import { startDevnet, untilUpdates } from "../../devnet/Devnet.ts"
-import { defaultDevnet, defaultPolicy, type DevnetConfig, devnetParameters, healthyLag, mockProofTime } from "../../devnet/DevnetConfig.ts"
+import { controlHosts, defaultDevnet, defaultPolicy, type DevnetConfig, devnetParameters, healthyLag, mockProofTime } from "../../devnet/DevnetConfig.ts"
 import { withMarket } from "../../devnet/DevnetMarket.ts"
 import { addToStory, forVisitor, showLive } from "../../devnet/demo/Demo.ts"
 import { mayReadKeys } from "../../devnet/demo/Keys.ts"
@@ -55,7 +55,7 @@ class ReportLate extends Schema.TaggedError<ReportLate>()("ReportLate", { within
 }
 
 const isRunning = ({ hosts }: Operator): Effect.Effect<boolean> =>
-  Effect.map(Effect.forEach(hosts, ({ isStopped }) => Stream.runHead(isStopped)), (all) => all.some(Option.contains(false)))
+  Effect.map(Effect.forEach(hosts.slice(0, controlHosts), ({ isStopped }) => Stream.runHead(isStopped)), (all) => all.some(Option.contains(false)))
 
 const unfinished = ({ name }: Scenario): ScenarioReport => ({ name, seen: [], missing: "its end, because the devnet was stopped" })
 

@@ -27,7 +27,7 @@ export const runningNode = {
   )
 }
 
-interface Given extends Configuration {
+export interface Given extends Configuration {
   readonly url: Option.Option<string>
 }
 
@@ -59,9 +59,14 @@ const hasUsualPort = (given: Configuration) =>
     Effect.orElseSucceed(() => true)
   )
 
+/** The address in `--url`, or in its variable unless `--config` names a node. */
+export const namedUrl = Effect.fnUntraced(function*({ config, url }: Given) {
+  return Option.getOrUndefined(url) ?? (Option.isNone(config) ? yield* nodeVariable : undefined)
+})
+
 /** Makes a client of the node that the flags select. */
-export const askNode = Effect.fnUntraced(function*({ url, ...given }: Given) {
-  const named = Option.getOrUndefined(url) ?? (Option.isNone(given.config) ? yield* nodeVariable : undefined)
+export const askNode = Effect.fnUntraced(function*(given: Given) {
+  const named = yield* namedUrl(given)
   if (named !== undefined) return yield* connectApi(named)
   // A file that merely lies in the working directory may be of a node that does not run.
   const isGuessed = Option.isNone(given.config) && Option.isSome(fileOf(given)) && (yield* hasUsualPort(given))

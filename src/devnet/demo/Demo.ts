@@ -6,7 +6,9 @@ import logUpdate from "log-update"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import type { RunningDevnet } from "../Devnet.ts"
 import { type DevnetConfig, lowTip } from "../DevnetConfig.ts"
+import { hostName } from "../Hosts.ts"
 import { DevnetLedger } from "../ledger/DevnetLedger.ts"
+import { settlerHost } from "./Cluster.ts"
 import { renderFrame, type Told } from "./LiveView.ts"
 import { readKeys } from "./Keys.ts"
 import { type Show, warnOfFailure } from "./Show.ts"
@@ -49,8 +51,15 @@ export const showLive = Effect.fnUntraced(function*(
   })
   const press = Effect.fnUntraced(function*(key: string) {
     if (key === "t") yield* hear({ _tag: "Sent", transfer: yield* Context.get(devnet.rollup, DevnetLedger).sendSample })
+    const { operators } = yield* SubscriptionRef.get(picture)
+    const cluster = operators[0]?.cluster
+    if (cluster !== undefined) {
+      const { hosts } = devnet.operators[0]!
+      if (key === "k") yield* hosts.find((_, host) => hostName(host) === settlerHost(cluster))?.stop ?? Effect.void
+      if (key === "b") yield* Effect.forEach(hosts, ({ start }) => start)
+    }
     const index = Number(key) - 1
-    const isStopped = (yield* SubscriptionRef.get(picture)).operators[index]?.isStopped
+    const isStopped = operators[index]?.isStopped
     for (const host of devnet.operators[index]?.hosts ?? []) yield* isStopped ? host.start : host.stop
   })
 

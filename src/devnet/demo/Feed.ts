@@ -10,10 +10,13 @@ import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/Ledger
 import { BlockNumber } from "../../domain/Amount.ts"
 import { nodeChanges } from "../../prover/api/nodeChanges.ts"
 import { TreePlanner } from "../../prover/roles/planner/TreePlanner.ts"
+import { roleNames } from "../../prover/rpc/RoleTransport.ts"
 import type { RunningDevnet } from "../Devnet.ts"
+import { hostName } from "../Hosts.ts"
 import { DevnetLedger } from "../ledger/DevnetLedger.ts"
 import type { Operator } from "../Operator.ts"
 import { describeUpdate } from "../Report.ts"
+import type { ClusterNews } from "./Cluster.ts"
 import { emptyPicture, type News, paint, type Picture } from "./Picture.ts"
 
 const onL1 = (event: L1Event): News => ({ _tag: "OnL1", event })
@@ -48,8 +51,25 @@ const l1News = ({ rollup, url }: RunningDevnet, after: number): Stream.Stream<Ne
   return Stream.provideContext(Stream.merge(events, turns), rollup)
 }
 
+const clusterNews = ({ processes }: RunningDevnet, { hosts, shared }: Operator): ReadonlyArray<Stream.Stream<ClusterNews>> =>
+  shared === undefined ? [] : [
+    Stream.map(processes, (all) => ({
+      _tag: "Processes",
+      processes: hosts.flatMap(({ name }, index) => all.filter((it) => it.name === name).map((it) => ({ ...it, name: hostName(index) })))
+    })),
+    ...[...roleNames, "node"].map((role) => {
+      return Stream.map(shared.holder(role), (holder): ClusterNews => ({ _tag: "Role", role, host: holder?.host }))
+    }),
+    ...hosts.map(({ isStopped }, index) =>
+      Stream.map(Stream.drop(Stream.changes(isStopped), 1), (isKilled): ClusterNews => ({ _tag: "Power", host: hostName(index), isKilled }))
+    )
+  ]
+
+const hostsNews = (devnet: RunningDevnet, operator: Operator): ReadonlyArray<Stream.Stream<News>> =>
+  clusterNews(devnet, operator).map((news) => Stream.map(news, (change): News => ({ _tag: "Hosts", account: operator.account, change })))
+
 const operatorNews = (
-  { processes, rollup }: RunningDevnet,
+  { rollup }: RunningDevnet,
   { account, hosts, node }: Operator
 ): ReadonlyArray<Stream.Stream<News>> => [
   nodeChanges.pipe(
@@ -62,9 +82,6 @@ const operatorNews = (
       return { _tag: "Merged", id, proof: { from: from.number, to: to.number, maker: account } }
     })
   ),
-  Stream.map(processes, (all): News => {
-    return { _tag: "Hosts", account, hosts: all.filter((status) => hosts.some(({ name }) => name === status.name)) }
-  }),
   Stream.zipLatestAll(...hosts.map(({ isStopped }) => isStopped)).pipe(
     Stream.map((all) => all.every(Boolean)),
     Stream.changes,
@@ -88,7 +105,7 @@ export const openFeed = Effect.fnUntraced(function*(devnet: RunningDevnet): Effe
   const streams = [
     Stream.map(blocks, (block): News => ({ _tag: "Block", block })),
     l1News(devnet, last),
-    ...operators.flatMap((operator) => operatorNews(devnet, operator))
+    ...operators.flatMap((operator) => [...operatorNews(devnet, operator), ...hostsNews(devnet, operator)])
   ]
   return { past, news: Stream.mergeAll<News, LedgerUnavailable, never>(streams, { concurrency: "unbounded" }) }
 })

@@ -11,7 +11,8 @@ import { spanText } from "../../domain/SpanText.ts"
 import { plainText, withPlainTexts } from "../../platform/errors/PlainText.ts"
 import { bold, dim, green, red, section, wrap } from "../../platform/monitor/Terminal.ts"
 import type { WorkSection } from "../../prover/api/NodeState.ts"
-import { bar, childMark, clock } from "../../prover/api/TerminalParts.ts"
+import { bar, clock } from "../../prover/api/TerminalParts.ts"
+import { clusterLines } from "./Cluster.ts"
 import { multiplierText, type Sentence } from "./Narration.ts"
 import { liveState, nameOf, type OperatorPicture, type Picture, transferWay } from "./Picture.ts"
 import { blockMarks, inColourOf, treeLines, type TreeSize } from "./TreeLines.ts"
@@ -54,11 +55,16 @@ const activityOf = (operator: OperatorPicture, { settled }: Picture): string => 
   return dim((yields ? "lets another prover settle first" : "waits for work").padEnd(width))
 }
 
-const proverLines = (picture: Picture): ReadonlyArray<string> =>
+const hostLines = (operator: OperatorPicture, columns: number): ReadonlyArray<string> => {
+  if (operator.cluster === undefined || operator.isStopped) return []
+  return clusterLines(operator.cluster, liveState(operator)?.work?.running.map(({ host }) => host) ?? [], columns)
+}
+
+const proverLines = (picture: Picture, columns: number): ReadonlyArray<string> =>
   picture.operators.flatMap((operator) => [
     `${inColourOf(operator.account, operator.name.padEnd(9))} ${activityOf(operator, picture)} ${dim("earned")} ` +
     (operator.earned > 0n ? shortAmount(operator.earned) : dim("nothing yet")),
-    ...operator.hosts.length > 1 && !operator.isStopped ? section("", [operator.hosts.map(childMark).join("  ")]) : []
+    ...hostLines(operator, columns)
   ])
 
 const hour = 3_600_000
@@ -134,8 +140,10 @@ const storyLines = ({ columns, now, since, story }: Frame, room: number): Readon
   return story.flatMap((told) => shown.get(told) ?? [])
 }
 
-const keysLine = ({ operators: { length } }: Picture): string =>
+const keysLines = ({ operators, operators: { length } }: Picture): ReadonlyArray<string> => [
+  ...operators[0]?.cluster === undefined ? [] : [`${bold("k")} kill the settler's host    ${bold("b")} bring it back`],
   `${bold(length === 1 ? "1" : `1-${length}`)} stop or start a prover    ${bold("t")} send a transfer    ${bold("q")} quit`
+]
 
 const titleLine = ({ caption, operators }: Picture, { hasMockProofs, now, pages, since }: Frame): string => {
   // A stopped prover serves no page.
@@ -172,14 +180,14 @@ export const renderFrame = (picture: Picture, frame: Frame): string => {
     ...treeLines(picture, frame, marked),
     ...section("", [legend()]),
     gap,
-    ...proverLines(picture),
+    ...proverLines(picture, columns),
     gap,
     ...section("price", [priceLine(picture)]),
     ...section("L1", l1Lines(picture, frame)),
     ...hasKeys ? section("transfer", [transferLine(picture)]) : [],
     ""
   ].flatMap((line) => wrap(line, columns))
-  const footer = hasKeys ? ["", keysLine(picture)] : picture.caption === undefined ? ["", dim("Ctrl-C stops")] : []
+  const footer = hasKeys ? ["", ...keysLines(picture)] : picture.caption === undefined ? ["", dim("Ctrl-C stops")] : []
   // The cursor takes the last row.
   const roomBelow = (top: ReadonlyArray<string>): number => rows - 1 - top.length - footer.length
   const isRoomy = roomBelow(spaced) >= storyRoom.fewest

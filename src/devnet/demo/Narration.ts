@@ -5,7 +5,8 @@ import type { L1Event } from "../../chains/l1/Events.ts"
 import { signalOne } from "../../domain/Block.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import type { SettledUpdate } from "../Report.ts"
-import { nameOf, type News, type Picture, transferWay } from "./Picture.ts"
+import { clusterSentence } from "./Cluster.ts"
+import { clusterOf, nameOf, type News, type Picture, transferWay } from "./Picture.ts"
 import { countOf } from "../../domain/CountText.ts"
 
 /** A live view draws what is `routine` in its row of blocks, and keeps a `highlight` longer than the rest. */
@@ -77,6 +78,10 @@ const aboutNews = (before: Picture, news: News, after: Picture): ReadonlyArray<S
         ...taken.map(([block, from]) => highlight(`${nameOf(news.account)} took over block ${block} from ${nameOf(from)}`)),
         ...proven.map(([block, prover]) => usual(`${nameOf(prover)} proved block ${block}`))
       ]
+    }
+    case "Hosts": {
+      const text = clusterSentence(clusterOf(before, news.account), news.change)
+      return text === undefined ? [] : [highlight(text)]
     }
     case "Switched": {
       if (!news.isStopped) return [highlight(`${nameOf(news.account)} starts again`)]

@@ -5,12 +5,12 @@ import type { L1Event } from "../../chains/l1/Events.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
 import { devnetName } from "../../domain/DevnetNames.ts"
 import type { Address, ProofId } from "../../domain/Hash.ts"
-import type { ChildStatus } from "../../platform/process/Supervisor.ts"
 import { afterChange } from "../../prover/api/afterChange.ts"
 import type { NodeState, StateChange } from "../../prover/api/NodeState.ts"
 import type { PaymentBlock } from "../payments/PaymentBlock.ts"
 import type { Transfer } from "../payments/Transfer.ts"
 import type { SettledUpdate } from "../Report.ts"
+import { type ClusterNews, type ClusterPicture, emptyCluster, paintCluster } from "./Cluster.ts"
 import { heaviestAmong, proofsWithin, type Range, type SeenProof, type SeenProofs, withProofs } from "./Proofs.ts"
 
 /** The title and the explanation of a tour's act. */
@@ -29,7 +29,7 @@ export type News =
   | { readonly _tag: "Merged"; readonly id: ProofId; readonly proof: SeenProof }
   | { readonly _tag: "Act"; readonly caption: Caption }
   | { readonly _tag: "Node"; readonly account: Address; readonly change: StateChange }
-  | { readonly _tag: "Hosts"; readonly account: Address; readonly hosts: ReadonlyArray<ChildStatus> }
+  | { readonly _tag: "Hosts"; readonly account: Address; readonly change: ClusterNews }
   /** The visitor has stopped or started a prover. */
   | { readonly _tag: "Switched"; readonly account: Address; readonly isStopped: boolean }
   /** The visitor has sent a transfer. */
@@ -40,7 +40,8 @@ export interface OperatorPicture {
   readonly account: Address
   /** Undefined until the node has answered. */
   readonly state: NodeState | undefined
-  readonly hosts: ReadonlyArray<ChildStatus>
+  /** Undefined for a single host. */
+  readonly cluster?: ClusterPicture
   readonly isStopped: boolean
   /** The start time of the process that was stopped last. Its state stays until the next process answers. */
   readonly stoppedRun?: number | undefined
@@ -89,7 +90,7 @@ export const emptyPicture = (operators: ReadonlyArray<Pick<OperatorPicture, "acc
   flags: [],
   caption: undefined,
   operators: operators.map(({ account, name }) => {
-    return { name, account, state: undefined, hosts: [], isStopped: false, earned: 0n }
+    return { name, account, state: undefined, isStopped: false, earned: 0n }
   }),
   abandoned: new Map(),
   transfer: undefined
@@ -130,6 +131,8 @@ const only = <A>(map: Iterable<readonly [number, A]>, keep: (block: number) => b
   new Map([...map].filter(([block]) => keep(block)))
 
 const operatorOf = ({ operators }: Picture, account: Address): OperatorPicture | undefined => operators.find((operator) => operator.account === account)
+
+export const clusterOf = (picture: Picture, account: Address): ClusterPicture => operatorOf(picture, account)?.cluster ?? emptyCluster
 
 const withOperator = (picture: Picture, account: Address, change: Partial<OperatorPicture>): Picture => ({
   ...picture,
@@ -221,7 +224,7 @@ export const paint = (picture: Picture, news: News): Picture => {
     case "Node":
       return afterNode(picture, news.account, news.change)
     case "Hosts":
-      return withOperator(picture, news.account, { hosts: news.hosts })
+      return withOperator(picture, news.account, { cluster: paintCluster(clusterOf(picture, news.account), news.change) })
     case "Switched":
       return news.isStopped ? afterStop(picture, news.account) : withOperator(picture, news.account, { isStopped: false })
     case "Sent":

@@ -2,7 +2,7 @@
  * The port of a node's API. It opens before the node's roles run, because a start may wait for the contracts or a signer without a limit.
  */
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
-import { Effect, Layer, Scope } from "effect"
+import { Effect, Layer, type Option, Scope } from "effect"
 import { HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
 import type { Alarm } from "../../domain/Alarm.ts"
 import { PortNotOpened } from "../rpc/HttpRpc.ts"
@@ -76,6 +76,8 @@ export interface ApiPort {
   readonly url: string
   /** Answers with these routes from now on. The port closes with the caller's scope. */
   readonly serve: (routes: Routes) => Effect.Effect<void, never, Scope.Scope>
+  /** Also offers the node's state to readers that cannot reach the port. Only a cluster has another way. */
+  readonly relay?: (stateJson: Effect.Effect<Option.Option<Uint8Array>>) => Effect.Effect<void, never, Scope.Scope>
 }
 
 /**
@@ -98,7 +100,7 @@ export const openApiPort = Effect.fnUntraced(function*(
   const listening = yield* Scope.fork(yield* Effect.scope)
   const url = yield* listenHttp(routes, { host, port }, limits).pipe(
     Scope.provide(listening),
-    Effect.mapError(({ reason }) => new PortNotOpened({ port, reason, otherwise: "as `api.port`" }))
+    Effect.mapError(({ reason }) => new PortNotOpened({ port, reason, otherwise: "in `api.port`" }))
   )
   return {
     url,

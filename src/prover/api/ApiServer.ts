@@ -152,6 +152,7 @@ export const serveApi = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, never, Roles | NodeService | Jobs | Store | LedgerSource | Scope.Scope> {
   const services = yield* Effect.context<Roles | NodeService | Jobs | Store>()
   const log = yield* makeEventLog(withDebugLog(nodeChanges))
+  yield* port.relay?.(log.stateJson) ?? Effect.void
   const api = HttpApiBuilder.layer(Api, { openapiPath: "/api/v1/openapi.json" }).pipe(
     Layer.provide([reading(log), acting(log)]),
     Layer.provide([explained, authorised(token), JobsDesk.layer]),

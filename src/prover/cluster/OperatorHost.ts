@@ -12,7 +12,7 @@ import { toAddress } from "../../domain/Hash.ts"
 import { maskDatabaseUrl } from "../../platform/errors/MaskedUrl.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"
-import type { ApiAddress } from "../api/ApiPort.ts"
+import type { ApiAddress, ApiPort } from "../api/ApiPort.ts"
 import { databaseCheck } from "../checks/DatabaseCheck.ts"
 import { awaitSound } from "../checks/Watch.ts"
 import { buildNode, type Control, type NodeOptions, openApi, operatorOf } from "../node/buildNode.ts"
@@ -28,6 +28,7 @@ import { type HostSettings, HostUnfit } from "./HostSettings.ts"
 import { signRoster } from "./Roster.ts"
 import * as SharedConfig from "./SharedConfig.ts"
 import { type ControlChild, openHostDatabase, startHost } from "./startHost.ts"
+import { relayState } from "./StateRelay.ts"
 
 type Operator = SharedConfig.SharedConfig
 
@@ -35,7 +36,8 @@ type Operator = SharedConfig.SharedConfig
 const nodeChild = Effect.fnUntraced(function*({ data }: HostSettings, { api }: Operator, { attend, serve, serveTools }: Control) {
   const database = yield* Database
   const reprice: Reprice = (price) => Effect.provideService(SharedConfig.reprice(price), Database, database)
-  const holdApi = yield* keepApi((parts) => Effect.flatMap(openApi(api, data), (port) => serve(port, parts, reprice)))
+  const relay: ApiPort["relay"] = (state) => Effect.provideService(relayState(state), Database, database)
+  const holdApi = yield* keepApi((parts) => Effect.flatMap(openApi(api, data), (port) => serve({ ...port, relay }, parts, reprice)))
   const child: ControlChild<FileSystem.FileSystem> = {
     name: "node",
     start: Effect.gen(function*() {

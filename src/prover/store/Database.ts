@@ -20,7 +20,8 @@ export const topics = [
   "operator",
   "restarts",
   "revisions",
-  "outgoing"
+  "outgoing",
+  "state-wanted"
 ] as const
 export type Topic = (typeof topics)[number]
 

@@ -2,6 +2,7 @@ import { Option } from "effect"
 import { stripVTControlCharacters } from "node:util"
 import { describe, expect, it } from "vitest"
 import { renderFrame } from "../../../src/devnet/demo/LiveView.ts"
+import { roleNames } from "../../../src/prover/rpc/RoleTransport.ts"
 import { block, first, hasProof, onL1, play, proving, second, stopped } from "./news.ts"
 
 const parameters = { fallbackBounty: 10n ** 16n, turnLength: 60 }
@@ -20,6 +21,30 @@ describe("ND-5: the live view of a devnet", () => {
     expect(viewOf([proving(first, 3)])).toMatch(/prover-1 +proves block 3 /)
     expect(viewOf([proving(first, 3), stopped(first)])).toMatch(/prover-1 +stopped/)
     expect(viewOf([proving(first, 3), stopped(first), stopped(first, false)])).toMatch(/prover-1 +starts/)
+  })
+
+  it("shows which host has which roles, and tells how the settler moves", () => {
+    const hosts = (change) => ({ _tag: "Hosts", account: first, change })
+    const role = (role, host) => hosts({ _tag: "Role", role, host })
+    const power = (host, isKilled) => hosts({ _tag: "Power", host, isKilled })
+    const processes = ["host-1", "host-2", "host-3"].map((name) => ({ name, state: "running", restarts: 0 }))
+    const begun = [hosts({ _tag: "Processes", processes }), ...[...roleNames, "node"].map((name) => role(name, "host-1"))]
+    const view = viewOf(begun)
+    expect(view).toMatch(/● host-1 +idle +checkpoint-watcher,[^●]*settler[^●]*● host-2 +idle +stands by[^]*host-3 +idle +only makes proofs/)
+    expect(view).toContain("k kill the settler's host    b bring it back")
+    expect([view.split("\n").length < 24, view.split("\n").every((line) => line.length <= 80)]).toEqual([true, true])
+    expect(viewOf([])).not.toContain("kill")
+
+    const killed = [...begun, power("host-1", true)]
+    expect(viewOf(killed)).toContain("✗ host-1  killed; another host takes its roles")
+    expect(viewOf([...killed, power("host-2", true)])).toContain("no control host is left")
+    const back = [...killed, role("settler", "host-2"), power("host-1", false)]
+    expect(viewOf(back)).toMatch(/● host-2 +idle +settler\n/)
+    expect(play(...back).told.slice(-3)).toEqual([
+      "host-1 is killed, and the settler with it",
+      "host-2 has taken over the settler from host-1",
+      "host-1 starts again"
+    ])
   })
 
   it("marks the way of the visitor's transfer", () => {

@@ -105,7 +105,8 @@ live("by docs/prover/hosts.md, hosts join, and join a restored database, too", f
   const config = JSON.parse(readFileSync(join(folder, "prover.json"), "utf8"))
   writeFileSync(join(folder, "first.json"), JSON.stringify({ ...config, data: "first", cluster }), { mode: 0o600 })
   const [aboutHosts, aboutPostgres] = textOf("docs/prover/hosts.md").split("\n## Postgres\n")
-  const hostsGuide = aboutHosts.replaceAll("0.0.0.0:4600", "127.0.0.1:0")
+  // test/devnet/demo/Cluster.heavy.test.ts runs the guide's first command.
+  const hostsGuide = aboutHosts.slice(aboutHosts.indexOf("## 1. ")).replaceAll("0.0.0.0:4600", "127.0.0.1:0")
     .replaceAll(/--advertise [\w-]+\.example/g, "--advertise 127.0.0.1").replace("--workers 4", "--workers 1")
 
   const { hostname, password, port, username } = new URL(database)

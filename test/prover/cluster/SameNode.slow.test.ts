@@ -24,6 +24,7 @@ import { operatorOf } from "../../../src/prover/node/buildNode.ts"
 import { decodeNodeConfig, NodeConfig, nodeFields } from "../../../src/prover/node/NodeConfig.ts"
 import { hintDomain } from "../../../src/prover/node/Ports.ts"
 import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts"
+import { lignumHere } from "../../cli/lignum.ts"
 import { ask } from "../api/http.ts"
 import { account } from "../../chains/l1/web3signer.ts"
 import { least, leastJoin } from "../node/configurations.ts"
@@ -136,8 +137,8 @@ const firstHost = (json: object, database: Redacted.Redacted<string>) => {
 }
 
 /** Starts two hosts. The second has all roles, and knows nothing but the database. */
-const twoHosts = Effect.fnUntraced(function*(json: object) {
-  const database = yield* freshDatabase
+const twoHosts = Effect.fnUntraced(function*(json: object, given?: Redacted.Redacted<string>) {
+  const database = given ?? (yield* freshDatabase)
   const first = yield* firstHost(json, database)
   const proving = { keys: [], workers: 1, niceness: 0 }
   const host = { database, name: "second", listen: loopback, data: undefined, proving, drainWithin: Duration.zero }
@@ -265,6 +266,27 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
       yield* until("the first host's program sees the alarm", first.alarms, {
         holds: (all) => all.some(({ code }) => code === "SignatureMissing")
       })
+    }))
+
+  it.effect("`lignum status` reads a cluster through its database alone", () =>
+    Effect.gen(function*() {
+      const { api, json: { data }, local } = yield* unusual
+      const fs = yield* FileSystem.FileSystem
+      const [database, file, config] = [yield* freshDatabase, join(data, "database.url"), join(data, "prover.json")]
+      yield* fs.writeFileString(file, Redacted.value(database), { mode: 0o600 })
+      const status = (...flags) => Effect.promise(() => lignumHere(["status", ...flags]))
+      assert.match((yield* status("--database-file", file)).stderr, /no cluster has been started on this database/)
+      assert.match((yield* status("--database-file", file, "--url", api)).stderr, /give only one/)
+
+      yield* twoHosts(local, database)
+      yield* allRolesRun(api)
+      // On another machine, nothing listens at the API's port.
+      const elsewhere = { data: "elsewhere", api: { port: (yield* freePorts(1))[0] }, cluster: { database: "database.url" } }
+      yield* fs.writeFileString(config, JSON.stringify(elsewhere))
+      for (const flags of [["--database-file", file], ["--join", Redacted.value(database)], ["--config", config]]) {
+        const { stderr, stdout } = yield* status(...flags)
+        assert.match(stdout, /[●!] second +control/, stderr)
+      }
     }))
 
   for (const hosts of [1, 2]) {
