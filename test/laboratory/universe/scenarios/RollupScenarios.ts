@@ -48,9 +48,9 @@ const otherKeys = (): Episode => ({
 /** The validators name a successor (ST-10). */
 const successorNamed = ({ chain, node }: Stage): Episode => ({
   fault: Effect.forkScoped(Effect.delay(
-    chain.amend((state) => ({
-      state: { ...state, office: { ...state.office, named: { stateUpdate: stranger, systems: state.systems, dueAt: 604_800n } } },
-      effects: [{ _tag: "SuccessorNamed", successor: stranger, dueAt: 604_800n }]
+    chain.amend((state, now) => ({
+      state: { ...state, office: { ...state.office, named: { stateUpdate: stranger, systems: state.systems, dueAt: now + 604_800n } } },
+      effects: [{ _tag: "SuccessorNamed", successor: stranger, dueAt: now + 604_800n }]
     })),
     "25 seconds"
   )),
