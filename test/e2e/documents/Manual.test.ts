@@ -5,13 +5,17 @@ import { expect, it } from "vitest"
 import manifest from "../../../package.json" with { type: "json" }
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { pages, textOf, withoutBlocks } from "./pages.ts"
+import { releasedPlaces } from "./printed.ts"
 
 const exists = (path) => existsSync(join(packageRoot, path))
 
-/** The anchors of a page's headings, as GitHub makes them. A folder has those of its README. */
+/** A heading's anchor, as GitHub makes it. */
+const anchorOf = (heading) => heading.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, "").replaceAll(" ", "-")
+
+/** The anchors of a page's headings. A folder has those of its README. */
 const anchorsOf = (path) => {
   const text = withoutBlocks(textOf(path.endsWith(".md") ? path : join(path, "README.md")))
-  return Array.from(text.matchAll(/^#+ (.+)$/gm), ([, heading]) => heading.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, "").replaceAll(" ", "-"))
+  return Array.from(text.matchAll(/^#+ (.+)$/gm), ([, heading]) => anchorOf(heading))
 }
 
 /** The relative links and pictures of a page. */
@@ -50,6 +54,27 @@ it("the programs name only pages of the tree, and their headings", () => {
     .flatMap((file) => textOf(file).match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [])
   expect(named).toContain("docs/rollup/ledger.md")
   expect(named.map((link) => link.split("#")).filter(([target, anchor]) => !isInTree(target) || isBroken({ target, anchor }))).toEqual([])
+})
+
+/** The headings that messages quote, like `"A" in page.md` or `"A" in page.md, or "B"`, also across joined strings. */
+const quotedIn = (source) =>
+  Array.from(
+    source.replaceAll(/["`] \+\s*["`]/g, "").replaceAll("\\\"", "\"")
+      .matchAll(/"([A-Z][^"\n]+)" in `?([\w/-]+\.md)(?:, or "([^"\n]+)")?/g),
+    ([, heading, target, other]) => [heading, other].filter(Boolean).map((each) => ({ target, anchor: anchorOf(each) }))
+  ).flat()
+
+it("every heading that a message quotes exists", () => {
+  const sample = String.raw`"see \"Gone\" in " +\n "SECURITY.md, or \"Known faults\""`.replace("\\n", "\n")
+  expect(quotedIn(sample).map(isBroken)).toEqual([true, false])
+  const quoted = globSync(["src/**/*.{ts,tsx}", "ops/*.{env,service}"], { cwd: packageRoot }).flatMap((file) => quotedIn(textOf(file)))
+  expect(quoted).toContainEqual({ target: "docs/rollup/decisions.md", anchor: "recover-from-a-false-block" })
+  expect(quoted.filter(isBroken)).toEqual([])
+})
+
+it("every page and heading that a released program prints still exists", () => {
+  const places = Object.entries(releasedPlaces).flatMap(([target, anchors]) => [undefined, ...anchors].map((anchor) => ({ target, anchor })))
+  expect(places.filter(isBroken)).toEqual([])
 })
 
 it("the table of contents or the specification's first page lists every page of the tree", () => {
