@@ -17,7 +17,7 @@ const run = (program: string): number | null =>
     const work = (ms) => { for (const end = performance.now() + ms; performance.now() < end;); }
     ${program}
   `
-  ], { cwd: fileURLToPath(new URL("../..", import.meta.url)), stdio: "inherit" }).status
+  ], { cwd: fileURLToPath(new URL("../..", import.meta.url)), stdio: "ignore" }).status
 
 describe("the second signal to stop", () => {
   it("ends the process at once", () => {
