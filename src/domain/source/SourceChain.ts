@@ -77,7 +77,7 @@ export const SourceRules = Schema.Struct({
       "Default: true for a new rollup, and as before for a deployed one"
   }),
   signalDelay: defaulting(FiniteDuration, usualSignalDelay).annotateKey({
-    description: "The age of the provers' multiplier in a batch. Validators agree only on L1's final blocks"
+    description: "How old the result of the price votes must be before a batch uses it. Validators agree only on L1's final blocks"
   })
 })
 export type SourceRules = typeof SourceRules.Type

@@ -24,7 +24,7 @@ export const counter = <State>(help: string, read: Family<State>["read"]): Famil
 export type Families<State> = Readonly<Record<string, Family<State>>>
 
 export const conditionFamily = <State>(alarmsOf: (state: State) => ReadonlyArray<ShownAlarm>): Family<State> =>
-  gauge("Whether a condition that needs the operator is on, by code and severity.", (state) => {
+  gauge("Whether a condition that needs the operator is on, by `code` and `severity`.", (state) => {
     const on = new Set(alarmsOf(state).map(({ code, severity }) => `${code} ${severity}`))
     const series = conditionCodes.flatMap((code) => severitiesOf(code).map((severity) => ({ code, severity })))
     return series.map((labels) => [labels, Number(on.has(`${labels.code} ${labels.severity}`))])

@@ -10,9 +10,12 @@ export type ProofOutcome = "made" | "failed" | "stopped"
 
 /** All that is measured here. */
 export const measures = {
-  proofs: Metric.counter("prover_proofs_total", { description: "Proofs that this process has worked on, by how they ended.", incremental: true }),
+  proofs: Metric.counter("prover_proofs_total", {
+    description: "Proofs that this process has worked on, by `outcome`: made, failed, or stopped early.",
+    incremental: true
+  }),
   proving: Metric.counter("prover_proving_seconds_total", {
-    description: "Time that this process has spent on proofs, by how they ended.",
+    description: "Time that this process has spent on proofs, by `outcome`. All but made is wasted.",
     incremental: true
   }),
   gasCost: Metric.counter("prover_gas_cost_wei_total", {
@@ -20,13 +23,13 @@ export const measures = {
     bigint: true,
     incremental: true
   }),
-  transactions: Metric.counter("lignum_transactions_total", { description: "Concluded transactions, by kind and outcome.", incremental: true }),
+  transactions: Metric.counter("lignum_transactions_total", { description: "Concluded transactions, by `kind` and `outcome`.", incremental: true }),
   messages: Metric.counter("lignum_gossip_messages_total", {
-    description: "Hints and proofs of other provers, by this node's verdict.",
+    description: "Messages of other provers, by `kind` (hint or proof) and by this node's `verdict`.",
     incremental: true
   }),
   l1Requests: Metric.histogram("lignum_l1_request_seconds", { description: "Time until L1 answered a request.", boundaries: exponential(0.01, 3, 7) }),
-  l1Failures: Metric.counter("lignum_l1_request_failures_total", { description: "Requests that L1 did not answer, by request.", incremental: true }),
+  l1Failures: Metric.counter("lignum_l1_request_failures_total", { description: "Requests that L1 did not answer, by `request`.", incremental: true }),
   l1Delay: Metric.gauge("lignum_l1_block_delay_seconds", { description: "Age of the newest L1 block when this process read it." }),
   ledgerDelay: Metric.gauge("lignum_ledger_block_delay_seconds", { description: "Age of the rollup's newest block when this process read it." }),
   databaseRequests: Metric.histogram("lignum_database_request_seconds", {

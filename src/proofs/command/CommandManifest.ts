@@ -53,7 +53,7 @@ const Durations = Schema.Struct({
 
 /** What `manifest.json` says. */
 export const CommandManifest = Schema.Struct({
-  system: field("The rollup's name for the proof system", ProofSystemId),
+  system: field("The proof system's name, of lower-case letters, digits and dashes, but not `groth16` or `ultrahonk`", ProofSystemId),
   command: field(
     "Program and arguments, which run in the key folder. Absent if nodes get the proof system by `runNode`",
     Schema.optionalKey(Schema.NonEmptyArray(Verbatim))
@@ -68,12 +68,15 @@ export const CommandManifest = Schema.Struct({
     Schema.optionalKey(natural)
   ),
   verifier: field(
-    "File with L1's verifier: a contract in Solidity without constructor arguments, or creation code in hexadecimal",
+    "File with L1's verifier: a Solidity contract of the file's name without constructor arguments, or creation code with its arguments in hexadecimal",
     Schema.String
   ),
   verifyingKeys: field("The answer of the verifier's `verifyingKeysHash`", Bytes32),
   developmentOnly: field("Whether the maker of the keys can forge proofs", Schema.Boolean),
-  witnesses: field("False if the proofs read no witness of a source, as mocks do", Schema.optionalKey(Schema.Boolean)),
+  witnesses: field(
+    "False if the proofs read no witness of an L2, as mocks do. `configure` then sets `source.witnesses`. Default: true",
+    Schema.optionalKey(Schema.Boolean)
+  ),
   maxBlocks: field(
     "The most blocks in one update, limited by what L1 verifies in one transaction",
     defaulting(natural, 16)
@@ -82,11 +85,14 @@ export const CommandManifest = Schema.Struct({
     "The most headers between an update's last block and its checkpoint's block, which is included",
     defaulting(natural, 64)
   ),
-  maxBlockGas: field("The most gas in one batch of a source", Schema.optionalKey(natural)),
-  gasPerSecond: field("The gas of a source that one worker proves in a second", Schema.optionalKey(natural)),
-  maxProofBytes: field("The most bytes of one proof", Schema.optionalKey(MaxProofBytes)),
+  maxBlockGas: field("The most gas in one batch of an L2. Default: 1 billion", Schema.optionalKey(natural)),
+  gasPerSecond: field("The L2 gas that one worker proves in a second. Default: 1.4 million", Schema.optionalKey(natural)),
+  maxProofBytes: field(
+    "The most bytes of one proof, up to 10 MiB. If it is stated, proofs above 4 kB travel as files. Default: 60000",
+    Schema.optionalKey(MaxProofBytes)
+  ),
   memory: field("The MiB that a host needs for each request", Schema.optionalKey(Memory)),
-  durations: field("How long each request usually takes", Schema.optionalKey(Durations)),
+  durations: field("How long each request usually takes. Default: measured", Schema.optionalKey(Durations)),
   timeouts: field("How long the command may take for one request", defaulting(Timeouts, Timeouts.make({})))
 }).check(
   Schema.makeFilter(({ merges, protocol, recycleAfter }) =>

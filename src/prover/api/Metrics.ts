@@ -21,7 +21,7 @@ const countBy = <A>(items: ReadonlyArray<A>, label: string, values: ReadonlyArra
 
 /** What the state tells, by name. */
 const families: Families<NodeState> = {
-  prover_info: gauge("The prover's software. The value is always 1.", ({ node: { version } }) => [[{ software: "lignum", version }, 1]]),
+  prover_info: gauge("Always 1. The labels `software` and `version` identify the program.", ({ node: { version } }) => [[{ software: "lignum", version }, 1]]),
   prover_head_block: gauge("Number of the newest block to prove.", ({ chain }) => chain?.head.number),
   prover_proven_block: gauge("Last block up to which this prover has proofs of all blocks, its own or others'.", ({ chain }) => chain?.provenTo.number),
   prover_settled_block: gauge("Last block whose proof the settlement layer has accepted.", ({ chain }) => chain?.tip.number),
@@ -33,15 +33,18 @@ const families: Families<NodeState> = {
     "Age of the oldest block whose proof the settlement layer has not accepted. 0 if there is none.",
     (state, now) => ageAfter(state.chain?.tip.number, state, now)
   ),
-  prover_earned_wei_total: counter("Wei that the settlement layer has credited to this prover.", ({ earnings }) => earnings?.credited),
+  prover_earned_wei_total: counter("Wei that the settlement layer has credited to this prover, with gas refunds.", ({ earnings }) => earnings?.credited),
   prover_claimable_wei: gauge("Credited wei that this prover has not claimed.", ({ earnings }) => earnings?.claimable),
 
   lignum_condition: conditionFamily(({ node }) => node.alarms),
   lignum_role_running: gauge(
-    "Whether a role or worker runs.",
+    "Whether a role or worker runs, by `role`.",
     ({ node: { roles } }) => roles.map(({ name, state }) => [{ role: name }, Number(state === "running")])
   ),
-  lignum_role_restarts_total: counter("Restarts of a role or worker.", ({ node: { roles } }) => roles.map(({ name, restarts }) => [{ role: name }, restarts])),
+  lignum_role_restarts_total: counter(
+    "Restarts of a role or worker, by `role`.",
+    ({ node: { roles } }) => roles.map(({ name, restarts }) => [{ role: name }, restarts])
+  ),
 
   lignum_l1_block: gauge("Newest L1 block that the node has read.", ({ chain }) => chain?.l1Block),
   lignum_open_checkpoints: gauge("Registered checkpoints beyond the last settled block.", ({ chain }) => chain?.waiting),
@@ -49,7 +52,7 @@ const families: Families<NodeState> = {
   lignum_hosts: gauge("Hosts that prove for this operator.", ({ work }) => work?.hosts.length),
   lignum_slots: gauge("Proofs that all hosts can make at once.", ({ work }) => work?.hosts.reduce((sum, { slots }) => sum + slots, 0)),
   lignum_jobs: gauge(
-    "Proving jobs: running, waiting for a host, and quarantined after failures.",
+    "Proving jobs by `state`: running, waiting for a host, or quarantined after failures.",
     ({ work }) =>
       work === null ? undefined : [
         [{ state: "running" }, work.running.length],
@@ -60,7 +63,7 @@ const families: Families<NodeState> = {
   lignum_hinted_proofs: gauge("Proofs that other provers say they are making.", ({ work }) => work?.elsewhere.length),
 
   lignum_settling_phase: gauge(
-    "What L1 allows: race, turn or idle. The present phase has the value 1.",
+    "1 for the present `phase`: race, turn or idle. Absent while the node cannot read L1.",
     ({ chain, node, settling }) => {
       if (settling === null || !knowsPhase(node, settling, chain?.waiting ?? 0)) return undefined
       return countBy([settling.phase], "phase", ["idle", "race", "turn"], (phase) => phase)
@@ -80,7 +83,7 @@ const families: Families<NodeState> = {
   lignum_audit_agrees: gauge("Whether L1's balances agree with the rules.", ({ earnings }) => earnings === null ? undefined : Number(earnings.audit.agrees)),
 
   lignum_peers: gauge(
-    "Connected provers, by who opened the connection.",
+    "Connected provers by `direction`, which says who opened the connection.",
     ({ peers }) => peers === null ? undefined : countBy(peers.connected, "direction", ["inbound", "outbound"], ({ direction }) => direction)
   ),
   lignum_registered_provers: gauge("Provers that are registered on L1.", ({ peers }) => peers?.registered.length),

@@ -29,7 +29,7 @@ const WithinDay = FiniteDuration.check(
 
 export const MarketSection = Schema.Struct({
   highestBaseFee: field(
-    "The rollup stays live up to this base fee, and its settlement fund refunds no higher one",
+    "The highest L1 base fee at which the settlement fund refunds the provers' gas in full",
     AmountWithUnit.check(
       Schema.makeFilter((wei: bigint) =>
         (wei >= lowestBaseFee && wei <= highestBaseFeeLimit) ||
@@ -45,7 +45,7 @@ export const MarketSection = Schema.Struct({
     }))
   ),
   verifierGas: field(
-    "The gas of the rollup's own verifier, with the proof's calldata. `lignum deploy` measures the rest of an update",
+    "The gas of the rollup's own verifier, with the proof's calldata. `lignum deploy` measures the rest of an update. Needed for such a verifier, unless you state `gas`",
     Schema.optionalKey(Schema.Struct({
       update: field("Gas for each update", Gas),
       block: field("Gas for each block. Default: 0", Schema.optionalKey(Gas))
@@ -60,12 +60,12 @@ export const MarketSection = Schema.Struct({
     Schema.optionalKey(Amount)
   ),
   minPot: field(
-    "The least pot of a block. Default: a quarter of the pot at the target and the floor",
+    "The least reward for a block. The fund adds what its fees lack, so that empty blocks get proven. Default: a quarter of a half-full block's fees at the floor",
     Schema.optionalKey(Amount)
   ),
-  rollover: field("Whether unearned redundancy shares go to later turns", defaulting(Schema.Boolean, true)),
+  rollover: field("Whether the reward for a redundant proof, if no one earns it, is added to the next such reward", defaulting(Schema.Boolean, true)),
   assignedBlocks: field(
-    "Whether a block's prover fees go only to the prover that it is assigned to",
+    "Whether a block's prover fees go only to the prover that it is assigned to. Prefer `ledRuns`",
     defaulting(Schema.Boolean, false)
   ),
   ledRuns: field(
@@ -79,7 +79,7 @@ export const MarketSection = Schema.Struct({
     ))
   ),
   signalIdle: field(
-    "Idle time from which flags count. Default: a little more than the provers' patience",
+    "How long blocks must wait before price votes count. For led runs, `configure` writes a longer time. Default: the patience plus 2 minutes, or `leadTime` plus 4 minutes, and at least 10 minutes",
     Schema.optionalKey(WithinDay)
   )
 }).check(

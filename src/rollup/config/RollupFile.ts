@@ -205,11 +205,11 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
       Schema.optionalKey(natural)
     ),
     maxFeePerGas: field(
-      "Highest fee per gas that the account pays. Default: 100 gwei, or more if the `market` needs it",
+      "Highest fee per gas that the account pays. Default: 100 gwei, or after the deployment an eighth above `market.highestBaseFee` if that is more",
       Schema.optionalKey(AmountWithUnit)
     ),
-    maxPriorityFeePerGas: field("Highest tip. Default: 5 gwei", Schema.optionalKey(AmountWithUnit)),
-    minPriorityFeePerGas: field("Lowest tip. Default: 0.001 gwei", Schema.optionalKey(AmountWithUnit)),
+    maxPriorityFeePerGas: field("Highest priority fee. Default: 5 gwei", Schema.optionalKey(AmountWithUnit)),
+    minPriorityFeePerGas: field("Lowest priority fee. Default: 0.001 gwei", Schema.optionalKey(AmountWithUnit)),
     dailyBudget: field(
       "The most that gas may cost in 24 hours. Default: no limit",
       Schema.optionalKey(AmountWithUnit)
@@ -255,7 +255,7 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
       )
     }))
   ),
-  developmentKeys: field("Whether to allow development keys on a testnet", defaulting(Schema.Boolean, false)),
+  developmentKeys: field("Whether to allow development keys and mocks on a testnet", defaulting(Schema.Boolean, false)),
   parameters: field("The protocol's parameters", defaulting(Parameters, newParameters)),
   reserve: field(
     "What the deployment fills the protocol reserve up to, for bounties and bonuses. Default: one `fallbackBounty`",
@@ -264,13 +264,13 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
   price: defaulting(
     Schema.Struct({
       floor: field("The lowest price of a unit of prover gas", defaulting(money(ProverPrice), usualFloor)),
-      backlog: field("Whether overdue blocks raise the price", defaulting(Schema.Boolean, false)),
+      backlog: field("Whether overdue blocks raise the price, which pays provers to stall", defaulting(Schema.Boolean, false)),
       demand: field(
         "Whether blocks that are more than half full raise the price. Default: only without a `source`",
         Schema.optionalKey(Schema.Boolean)
       ),
       ceiling: field(
-        "The highest price of a unit of prover gas. Default: no limit",
+        "The highest price of a unit of prover gas. `configure` writes four times the floor. Default: no limit",
         Schema.optionalKey(money(ProverPrice))
       ),
       dailyLimit: field(
@@ -285,13 +285,13 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
     Schema.optionalKey(MarketSection)
   ),
   settleWithin: field(
-    "With a `source`: the highest settlement latency of a final block. The sizes that are left out follow from it",
+    "With a `source`: the highest settlement latency of a final block, at most a day. The sizes that are left out follow from it",
     Schema.optionalKey(FiniteDuration.check(
       Schema.makeFilter((wait: Duration.Duration) => Duration.toDays(wait) <= 1 || "at most a day")
     ))
   ),
   blockGas: field(
-    "Prover gas of a full block. Half of it holds the price",
+    "Prover gas of a full block. A half-full block leaves the price unchanged",
     Schema.Int.check(Schema.isGreaterThanOrEqualTo(2))
   ),
   blockTime: field(
@@ -301,16 +301,16 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
     )
   ),
   checkpointInterval: field(
-    "Blocks between checkpoints",
+    "Blocks between checkpoints: at most 2,048 and, except with Groth16, at most `settling.maxBlocks` plus the manifest's `maxHeaders`",
     Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2_048 }))
   ),
   settling: field(
-    "Default size of the provers' updates",
+    "The size of the provers' updates. State both fields or neither. Default: 8 and 16 blocks, or derived with a `market`",
     defaulting(
       Schema.Struct({
         blocksPerUpdate: field("The usual blocks of an update", natural),
         maxBlocks: field(
-          "The most blocks of an update",
+          "The most blocks of an update: at most 64 with Groth16, and 128 with UltraHonk",
           natural
         )
       }),
@@ -318,7 +318,7 @@ export class RollupFile extends Schema.Class<RollupFile>("lignum/RollupFile")({
     )
   ),
   ledger: field(
-    "Where provers read the blocks. Default: each prover names a ledger of its own",
+    "Where provers read the blocks. Default: with a `source`, the validators. Otherwise each prover sets its own",
     Schema.optionalKey(LedgerConfig)
   ),
   bootstrap: field(

@@ -31,18 +31,18 @@ const byHolder = (help: string, read: (runway: Runway) => Value): Family<Status>
 
 export const watchFamilies: Families<Status> = {
   lignum_rollup_info: gauge(
-    "The program and its rollup. The value is always 1.",
+    "Always 1. The labels `program` and `registry` identify the program and its rollup.",
     ({ program, registry }) => [[{ program, registry }, 1]]
   ),
   lignum_condition: conditionFamily(({ alarms }) => alarms),
   lignum_l1_block: ofRollup("Newest L1 block that the program has read.", ({ l1 }) => l1.block),
   lignum_rollup_read_time_seconds: gauge("When L1 was last read, since 1970.", ({ readAt }) => seconds(readAt)),
   lignum_rollup_settled_block: ofRollup("Last settled block.", ({ settling }) => settling.settledBlock),
-  lignum_rollup_settled_height: ofRollup("With a source, its last settled block.", ({ settling }) => settling.settledHeight ?? null),
+  lignum_rollup_settled_height: ofRollup("For an existing L2, its last settled L2 block.", ({ settling }) => settling.settledHeight ?? null),
   lignum_validator_lag_seconds: gauge("How far a validator is behind its chain.", ({ sourceLag = null }) => seconds(sourceLag)),
   lignum_rollup_checkpointed_block: ofRollup("Newest checkpoint's block.", ({ settling }) => settling.checkpointedBlock),
   lignum_rollup_wait_seconds: ofRollup(
-    "Time for which the oldest unsettled block has been final.",
+    "Time for which the oldest unsettled block has been final, or 0.",
     ({ progress }) => seconds(progress.wait)
   ),
   lignum_rollup_planned_wait_seconds: ofRollup(
@@ -50,10 +50,10 @@ export const watchFamilies: Families<Status> = {
     ({ progress }) => seconds(progress.plannedWait)
   ),
   lignum_rollup_height: ofRollup(
-    "Last block at each step: head, final, batched, checkpointed and settled.",
+    "Last block at each `step`: head, final, batched, checkpointed and settled.",
     ({ progress }) => Object.entries(progress.heights).flatMap(([step, at]) => at === null ? [] : [[{ step }, at] as const])
   ),
-  lignum_rollup_lag_seconds: ofRollup("Age of the oldest checkpoint that waits.", ({ settling }) => seconds(settling.lag)),
+  lignum_rollup_lag_seconds: ofRollup("Age of the oldest unsettled checkpoint, or 0.", ({ settling }) => seconds(settling.lag)),
   lignum_rollup_until_turns_seconds: until("Time until turns begin, while blocks wait.", "turnsAt"),
   lignum_rollup_until_revert_seconds: until("Time until a revert is possible, while blocks wait.", "revertAt"),
   lignum_rollup_reverts_total: {
@@ -74,14 +74,14 @@ export const watchFamilies: Families<Status> = {
   ),
   lignum_registered_provers: ofRollup("Provers that are registered on L1.", (rollup) => rollup.registeredProvers),
   lignum_rollup_absent_leaders: ofRollup("Provers that leave their runs to others.", (rollup) => rollup.absentLeaders.length),
-  lignum_rollup_prover_share_ratio: byProver("A prover's part of the paid blocks in the window.", ({ share }) => share),
+  lignum_rollup_prover_share_ratio: byProver("Share of the window's paid blocks, by `prover`.", ({ share }) => share),
   lignum_rollup_prover_update_time_seconds: byProver(
-    "A prover's last update in the window, since 1970.",
+    "Time of the last update in the window, since 1970, by `prover`.",
     ({ lastUpdateAt }) => seconds(lastUpdateAt)
   ),
   lignum_rollup_price_wei: ofRollup("Price of one unit of prover gas, as last paid.", ({ price }) => price.paidWei),
   lignum_price_signal_ratio: ofRollup("Factor by which the provers' signal raises the price.", ({ price }) => price.multiplier),
-  lignum_rollup_balance_wei: byHolder("Balance of the paying account, the fund and the reserve.", (each) => each.balanceWei),
-  lignum_rollup_runway_seconds: byHolder("How long a balance lasts at the window's rate.", ({ days }) => days && days * 86_400),
+  lignum_rollup_balance_wei: byHolder("Balance by `holder`: the paying account, the fund or the reserve.", (each) => each.balanceWei),
+  lignum_rollup_runway_seconds: byHolder("How long a shrinking balance lasts at the window's rate, by `holder`.", ({ days }) => days && days * 86_400),
   ...processFamilies
 }

@@ -1,11 +1,10 @@
 // @module-tag realtime
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { toAddress } from "../../../src/domain/Hash.ts"
 import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { deploymentRules } from "../../../src/chains/l1/contracts/DeploymentCheck.ts"
-import { RollupFile } from "../../../src/rollup/config/RollupFile.ts"
 import { account, live } from "../../rollup/deploying.ts"
 import { lignumHere } from "../lignum.ts"
 
@@ -20,14 +19,6 @@ interface Addresses {
 interface Report {
   readonly checks: ReadonlyArray<{ readonly subject: string; readonly result: string; readonly reason?: string; readonly rule?: string }>
 }
-
-describe("docs/rollup/fields.md", () => {
-  it("lists every field of rollup.json", () => {
-    const fields = readFileSync(new URL("../../../docs/rollup/fields.md", import.meta.url), "utf8")
-    const listed = [...fields.matchAll(/^\| (`.*?) \|/gm)].map(([, names]) => names).join()
-    for (const field of Object.keys(RollupFile.fields)) assert.match(listed, new RegExp(`\`${field}[.\`]`))
-  })
-})
 
 describe("lignum check deployment", () => {
   live("names each fault, with the rule that it breaks", ({ at, chain, configuration, configure, deploy, url }) =>

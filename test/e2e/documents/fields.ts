@@ -1,15 +1,16 @@
 /**
- * Makes the table of a node's fields in `docs/reference/configuration.md` from their schema.
+ * Makes the tables of fields in `docs/reference/configuration.md` and `docs/rollup/fields.md` from their schemas.
  */
 import { SchemaAST } from "effect"
-import { readFileSync } from "node:fs"
-import { join } from "node:path"
 import { exactAmount } from "../../../src/domain/Ether.ts"
 import { nodeFields } from "../../../src/prover/node/NodeConfig.ts"
 import { defaultOf, type Field, textOf } from "../../../src/platform/config/ConfigurationFields.ts"
-import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { jsonSchemas } from "./jsonSchemas.ts"
+import { withTables } from "./tables.ts"
 
-const header = "| field | does | default |\n| --- | --- | --- |\n"
+const header = ["Field", "Meaning", "Default"]
+
+const code = (text: string): string => text === "" ? "" : `\`${text}\``
 
 /** A field's default as people type it: an amount has its unit. */
 const shownDefault = (field: Field): string => {
@@ -18,12 +19,26 @@ const shownDefault = (field: Field): string => {
   return isAmount && text !== "" ? exactAmount(BigInt(text)) : text
 }
 
-/** The document with the fields that the node has now. */
-export const configurationPage = (): string => {
-  const rows = nodeFields.map((field) => {
-    const fallback = shownDefault(field)
-    return `| \`${field.name}\` | ${field.description} |${fallback === "" ? "" : ` \`${fallback}\``} |\n`
+export const configurationPage = (): string =>
+  withTables("docs/reference/configuration.md", header, [
+    nodeFields.map((field) => [code(field.name), field.description, code(shownDefault(field))])
+  ])
+
+/** A row for each described field below a JSON Schema. A description states a default that the schema cannot. */
+const rowsOf = (schema, prefix = "") =>
+  Object.entries(schema.properties ?? {}).filter(([key]) => key !== "$schema").flatMap(([key, field]) => {
+    const below = rowsOf(field, `${prefix}${key}.`)
+    if (field.description === undefined) return below
+    const [meaning, stated] = field.description.split(". Default: ")
+    const choices = field.enum?.length > 1 && typeof field.enum[0] === "string" ? `: ${field.enum.map(code).join(", ")}` : ""
+    const usual = textOf(field.default).replace(/^(\d+) wei$/, (_, wei) => exactAmount(BigInt(wei))).replace(/^0x0+$/, "0x00…")
+    return [[code(prefix + key), meaning + choices, stated ?? code(usual)], ...below]
   })
-  const [before, after] = readFileSync(join(packageRoot, "docs/reference/configuration.md"), "utf8").split(header)
-  return `${before}${header}${rows.join("")}${after!.replace(/^(\|.*\n)+/, "")}`
+
+export const fieldsPage = (): string => {
+  const rows = rowsOf(jsonSchemas.rollup)
+  const sections = ["l1", "source", "genesis", "market", "parameters"]
+  const sectionOf = ([name]) => sections.find((section) => name.startsWith(`\`${section}.`))
+  const tables = [undefined, ...sections].map((section) => rows.filter((row) => sectionOf(row) === section))
+  return withTables("docs/rollup/fields.md", header, [...tables, rowsOf(jsonSchemas.manifest)])
 }

@@ -2,9 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Metric } from "effect"
 import { TestClock } from "effect/testing"
-import { readFileSync } from "node:fs"
 import { metricsOf } from "../../../src/prover/api/Metrics.ts"
-import { metrics } from "./allMetrics.ts"
 import { countMessage, countTransaction, measureProof } from "../../../src/platform/telemetry/Measures.ts"
 import { hasPromtool, promtool } from "../../support/prometheus.ts"
 import { startingState, state } from "./states.ts"
@@ -76,10 +74,4 @@ describe("the metrics of a node", () => {
       yield* countTransaction("update", "done", 1n)
       assert.strictEqual(promtool(["check", "metrics"], yield* metricsOf(state)), "")
     }).pipe(fresh))
-
-  it("are all in docs/reference/metrics.md, with their types", () => {
-    const page = readFileSync(new URL("../../../docs/reference/metrics.md", import.meta.url), "utf8")
-    const described = [...page.matchAll(/^\| `(\w+)` \| (\w+) \|/gm)].map(([, name, type]) => `${name} ${type}`)
-    assert.deepStrictEqual(described.toSorted(), [...metrics].map(([name, { type }]) => `${name} ${type}`).toSorted())
-  })
 })
