@@ -38,7 +38,7 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
       const [name, race, ruled] = [`${player}, ${baseFee} gwei`, yield* inRace(player), yield* withRule(player)]
       const honest = { id: `${name}: honest profit`, value: dollars(race.honestProfit), unit: "$ a day" }
       rows.push(
-        // This one needs a changed node that watches its rivals. `docs/spec/mechanism.md` has what it costs them.
+        // This one needs a changed node that watches its rivals. `docs/reference/measurements.md` has what it costs them.
         player === "withholds" ? honest : { ...honest, atLeast: 0 },
         { id: `${name}: gain in the open race`, value: race.gain, unit: "%" },
         { id: `${name}: gain with assigned blocks`, value: ruled.gain, unit: "%", atMost: 10 }

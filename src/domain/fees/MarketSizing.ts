@@ -1,6 +1,6 @@
 /**
  * Derives a rollup's update size, its market rules and its provers' limits from the highest base fee that it must
- * survive. Times are in milliseconds, amounts in wei. `docs/spec/mechanism.md` has the reasons.
+ * survive. Times are in milliseconds, amounts in wei. `docs/reference/measurements.md` has the reasons.
  *
  * Deployed contracts are compared with these results. So a change needs a new edition in `rollup/config/Defaults.ts`.
  */

@@ -8,7 +8,7 @@ import { valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { readJson } from "../../platform/config/ConfigurationFile.ts"
 import { type MarketFields, withMarketDefaults } from "./MarketTerms.ts"
 
-/** Edition 1 has the backlog term and epochs of an hour. `docs/spec/mechanism.md` has the reasons for edition 2. */
+/** Edition 1 has the backlog term and epochs of an hour. `docs/reference/measurements.md` has the reasons for edition 2. */
 export type Edition = 1 | 2
 
 export const newParameters = new ProtocolParameters({ ...defaultParameters, signalEpoch: 15 * 60 })

@@ -33,7 +33,6 @@ const [tarball, lean] = ["lignum", "lignum-lean"].map((name) => `./${name}-${man
 const listed = {
   "README.md": {
     "run by .ci/run": ["npm ci && npm test"],
-    "run by test/devnet/tour/Tour.long.test.ts": ["npm ci && npm run tour"],
     "run by test/e2e/examples/Guides.heavy.test.ts": ["npm ci && npm start"]
   },
   "docs/start/install.md": {

@@ -3,7 +3,8 @@ import { Array, Option } from "effect"
 
 const guides = [
   [["devnet"], "[Try the devnet](../start/devnet.md), [Rehearse with your L2](../rollup/rehearsal.md)"],
-  [["init", "register", "node", "balance", "crs"], "[Join a rollup](../prover/join.md), [Several hosts](../prover/hosts.md)"],
+  [["init", "register", "balance", "crs"], "[Join a rollup](../prover/join.md)"],
+  [["node"], "[Join a rollup](../prover/join.md), [Several hosts](../prover/hosts.md)"],
   [["config"], "[Configuration](configuration.md)"],
   [["price", "rewards", "claim"], "[Earnings and limits](../prover/money.md)"],
   [["status", "doctor", "jobs", "updates"], "[Monitoring and troubleshooting](../prover/troubleshooting.md)"],
@@ -15,10 +16,11 @@ const guides = [
   [["deploy", "check deployment"], "[Go live](../rollup/deployment.md)"],
   [["check source"], "[L2 nodes and batches](../rollup/sources.md#check-a-node)"],
   [["check ledger"], "[Serve a ledger](../rollup/ledger.md)"],
-  [["keys", "check prover"], "[Bring a proof system](../rollup/proof-systems.md), [Hold a key ceremony](../rollup/ceremony.md)"],
+  [["check prover"], "[Bring a proof system](../rollup/proof-systems.md), [Bring your prover](../prover/your-prover.md)"],
+  [["keys"], "[Bring a proof system](../rollup/proof-systems.md), [Hold a key ceremony](../rollup/ceremony.md)"],
   [["watch", "locate"], "[Operate a rollup](../rollup/watch.md)"],
   [["terms"], "[Change the price and the size of batches](../rollup/terms.md)"],
-  [["propose", "review", "validator approve", "decide"], "[Replace validators, upgrade or wind down](../rollup/decisions.md)"]
+  [["propose", "review", "validator approve", "decide"], "[Runbooks: governance and upgrades](../rollup/decisions.md)"]
 ]
 
 const code = (text) => `\`${text}\``
@@ -97,8 +99,8 @@ const sharedOptions = `## Shared options
 A prover's commands take a flag for each field of [the configuration](configuration.md).
 \`LIGNUM_ANVIL\` selects another anvil.
 
-An option has the same name in each command, and its former names work as aliases. Every command takes the first
-table's options, and names those that it takes of the other two.`
+An option has the same name and aliases in each command. Every command accepts the first table's options. A command's
+section lists which options of the other two tables it accepts.`
 
 export const commandsPage = ([[, root], ...commands]) => {
   const globals = tableOf(["option", "meaning"], root.globalFlags.map(flagRow))

@@ -56,12 +56,13 @@ const sections = (severity: Severity): string =>
 
 export const conditionsPage = (): string => `# Conditions
 
-lignum names each condition that needs you by a code, which stays the same while the wording may change. Capitals stand for what the message names.
+A condition is something that needs an operator's attention. Its code stays the same from version to version, while its wording may change.
+Words in capitals stand for the values in the real message.
 
-- \`lignum doctor --config FILE\` finds the conditions of a node that runs or not, and says how to fix them.
-- A running node raises an alarm for each condition. The log has a line when it begins, a line when it ends, and a reminder every hour in between.
-- *After* says how long a condition must last before it is an alarm; at the node's start, it is one at once. An alarm ends with its condition.
-  The node meets some conditions only while it tries something. Such an alarm also ends when it has not *recurred* for the stated time.
+- \`lignum doctor\` finds a node's conditions, whether or not the node runs, and says how to fix them.
+- A running node raises an alarm for each condition. The log has a line when the alarm begins, a reminder every hour, and a line when it ends.
+- *After* says how long a condition must last before the alarm begins. At a node's start, the alarm begins at once.
+- An alarm ends with its condition. The node sees some conditions only during an attempt, so such an alarm also ends when it has not *recurred* for the stated time.
 
 The first three parts are for a prover's node. [A rollup's conditions](#a-rollups-conditions) follow them, and [the glossary](glossary.md) explains lignum's terms.
 

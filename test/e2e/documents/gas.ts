@@ -70,7 +70,7 @@ This page is generated from receipts on geth under Ethereum's fork Amsterdam
 
 ${table(["transaction", "Groth16", "merged, without its proof"], updates)}
 
-For a merged proof, add [its verifier's gas](../contributor/performance.md#gas-that-no-snapshot-records). An update in an
+For a merged proof, add [its verifier's gas](measurements.md#the-gas-of-verifiers). An update in an
 open race takes ${rounded(forkGas.Amsterdam.booking)} less, and [new storage](../spec/limits.md#new-storage) costs extra.
 
 ## Other transactions
