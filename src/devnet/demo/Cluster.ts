@@ -44,7 +44,7 @@ export const clusterSentence = (before: ClusterPicture, news: ClusterNews): stri
     return `${news.host} is killed${news.host === former ? ", and the settler with it" : ""}`
   }
   if (news._tag !== "Role" || news.role !== "settler" || news.host === undefined || news.host === former) return undefined
-  return `${news.host} has taken over the settler${former === undefined ? "" : ` from ${former}`}`
+  return former === undefined ? `${news.host} runs the settler now` : `${news.host} has taken over the settler from ${former}`
 }
 
 /** @param proving the names of the hosts that make a proof now */

@@ -250,10 +250,13 @@ export const dial = (options: {
   return Effect.suspend(() => {
     // Retries are frequent, so each problem is logged only once until it changes.
     let said = ""
+    let failures = 0
     const open = Effect.flatMap(Effect.mapError(options.locate, failed), (address) =>
       attempt(address).pipe(
-        Effect.tap(() => Effect.sync(() => (said = ""))),
-        Effect.tapError(({ message }) => {
+        Effect.tap(() => Effect.sync(() => ([said, failures] = ["", 0]))),
+        Effect.tapError(({ message, reason }) => {
+          // A host that is busy with its start may miss one handshake.
+          if (++failures === 1 && reason === hungUp) return Effect.void
           if (message === said || message.endsWith("connection refused")) return Effect.void
           said = message
           return Effect.logWarning(`${message}; retrying`)

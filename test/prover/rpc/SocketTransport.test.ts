@@ -2,7 +2,7 @@
 /** Roles in another process: real sockets on loopback, and strangers at either end. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Fiber, Layer, Redacted, Ref, Schema, Scope, Stream } from "effect"
+import { Context, Effect, Exit, Fiber, Layer, Logger, Redacted, Ref, Schema, Scope, Stream } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { type AddressInfo, connect, createServer, type Socket } from "node:net"
@@ -12,6 +12,7 @@ import { connectRole, type RoleShape, serveRole } from "../../../src/prover/rpc/
 import { RoleTransport } from "../../../src/prover/rpc/RoleTransport.ts"
 import { type Address, makeSecret, readSecret, type Secret } from "../../../src/platform/net/SecureSocket.ts"
 import * as SocketTransport from "../../../src/prover/rpc/SocketTransport.ts"
+import { until } from "../../support/until.ts"
 
 class TooSmall extends Schema.TaggedError<TooSmall>()("TooSmall", { least: Schema.BigIntFromString }) {}
 
@@ -213,3 +214,16 @@ describe("shared secrets", () => {
       assert.match((yield* Effect.flip(readSecret(join(folder, "none")))).message, /does not exist/)
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })
+
+it.live("a client warns of a server that hangs up in the handshake only when that happens again", () =>
+  Effect.gen(function*() {
+    let attempts = 0
+    const server = createServer((socket) => socket.once("data", () => (attempts++, socket.destroy())))
+    yield* Effect.acquireRelease(Effect.callback((resume) => void server.listen(loopback, () => resume(Effect.void))), () => Effect.sync(() => server.close()))
+    const warnings = []
+    const logger = Logger.layer([Logger.make(({ message }) => warnings.push([attempts, `${message}`]))])
+    const locate = Effect.succeed({ ...loopback, port: (server.address() as AddressInfo).port })
+    yield* Effect.provideContext(SocketTransport.connecting({ secret, locate }).connect("settler"), yield* Layer.build(logger))
+    yield* until("it has tried three times", () => attempts >= 3)
+    assert.match(warnings.join("\n"), /^2,cannot connect .* during the handshake[^\n]*$/)
+  }).pipe(Effect.scoped))
