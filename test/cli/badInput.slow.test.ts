@@ -163,6 +163,13 @@ describe("wrong use ends with exit code 2 and one clear sentence", () => {
       assertPlainRefusal(await lignumHere(["devnet", "--json", "--data", folder, "--seed", "two"]), /seed was "one", is "two"/)
     }))
 
+  it("a tour in a used data folder, whose permissions are not the cause", () =>
+    inTemporaryFolder(async (folder) => {
+      writeFileSync(join(folder, "ledger.db"), "")
+      const ended = await lignumHere(["devnet", "--tour", "--json", "--data", folder])
+      assertPlainRefusal(ended, /needs a new one\. You can choose another folder with --data/)
+    }))
+
   it("a data folder whose first operator has another number of hosts", () =>
     inTemporaryFolder(async (folder) => {
       mkdirSync(join(folder, "prover-1", "host-2"), { recursive: true })

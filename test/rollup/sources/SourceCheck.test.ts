@@ -75,6 +75,15 @@ for (const [name, changes, expected, subjects, words] of cases) {
     }))
 }
 
+it.effect("tells a chain on another client how many validators need a geth", () =>
+  Effect.gen(function*() {
+    const reth = nodeWith({ web3_clientVersion: () => "reth/v1.9.3", debug_dbGet: undefined })
+    const cureUnder = (schedule) =>
+      Effect.map(examineSource(reth, { schedule }), (all) => all.find(({ subject }) => subject === "missing parts of witnesses").cure)
+    assert.match(yield* cureUnder(undefined), /^The chain can keep its client.*Only one validator/)
+    assert.match(yield* cureUnder({ SHA256: 2 }), /^The chain can keep its client.*every validator/)
+  }))
+
 it("knows the releases of geth that may halt", () => {
   const clients = ["Geth/v1.16.3", "Geth/v1.16.4-stable", "Geth/alice/v1.17.1", "Geth/v1.17.2", "Geth/v1.17.10", "reth/v1.16.5"]
   assert.deepStrictEqual(clients.filter(haltsOnWitness), clients.slice(1, 3))

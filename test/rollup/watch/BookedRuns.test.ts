@@ -35,3 +35,10 @@ it("`watch` names the next leader, its deputy, and who has missed a run", () => 
   expect(text).toMatch(new RegExp(`next leader.*block 8.*\n.*${bob}.*\n.*its deputy.*\n.*${alice}.*\n.*missed.*1 run.*\n.*${bob}`))
   expect(summaryOf({}).bookedRuns).toBeNull()
 })
+
+it("`watch` calls a devnet's leader by the name that it has in the table of provers", () => {
+  const page = [{ leader: "0x3c44cdddb6a900fa2b585dd299e03d12fa4293bc", deputy: null, lastBlock: 8 }]
+  const status = statusOf({ ...after([], [page[0].leader]), line: { page, length: 1 } })
+  expect(watchLines(status, 100).join("\n")).toMatch(/next leader.*prover-2/)
+  expect(watchLines({ ...status, chainId: 1 }, 100).join("\n")).toMatch(/next leader.*0x3c44cd/)
+})

@@ -198,6 +198,16 @@ describe("the page", () => {
     await days.getByText(/\d.*: not counted$/).waitFor()
   })
 
+  it("writes all parts of the profit in one unit", async () => {
+    const model = grown()
+    const { earnings } = model.state
+    const profit = { ...earnings!.profit!, gas: { ...earnings!.profit!.gas, claims: "241880000000" } }
+    model.apply([{ event: "earnings", data: { ...earnings!, profit } }])
+    const text = await panel((await open(model)).page, "Profit").innerText()
+    assert.include(text, "-0.00000024188 ETH")
+    assert.notInclude(text, "gwei")
+  })
+
   it("breaks no word at any width, and its axes run from the past to now", async () => {
     const model = grown({ merges: true })
     withAlarm(model)
