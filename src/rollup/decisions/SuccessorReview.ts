@@ -64,8 +64,6 @@ const creationOf = async (subject: Pick<Subject, "client" | "created">, address:
   return (hint && await new CreationSearch(subject.client).from(hint.fromBlock, address))?.data ?? "0x"
 }
 
-const isFromFactory = ({ client, deployment }: Subject, address: Address): Promise<boolean> => new CreationSearch(client).isFromFactory(deployment, address)
-
 export const keysIn = (rollup: Pick<Review, "client">, address: Address): Promise<Hex | undefined> =>
   unlessReverted(
     rollup.client.readContract({ address, abi: groth16BatchVerifierAbi, functionName: "verifyingKeysHash" })
@@ -78,7 +76,9 @@ const originOf = async (
   keys: Hex | undefined
 ): Promise<string> => {
   const data = await creationOf(subject, address)
-  if (data === "0x" && await isFromFactory(subject, address)) throw new Error(fromFactory(`its verifier ${address}`))
+  if (data === "0x" && await new CreationSearch(subject.client).isFromFactory(subject.deployment, address)) {
+    throw new Error(fromFactory(`its verifier ${address}`))
+  }
   const built = await folderOf({ build, built: subject.built }, keys, data)
   const mock = "a mock, whose proofs anyone can forge"
   if (built?.developmentOnly)
@@ -156,6 +156,19 @@ const describeParameters = async (subject: Subject, systems: number): Promise<Li
 /** The code of lignum's state update in a creation. Version 0.4.0 proposes the fourth revision, and 0.5.0 the fifth. */
 const upgradeCodeIn = ({ contracts: { StateUpdate: { bytecode } } }: ContractBuild, data: Hex): Hex | undefined => {
   return data.startsWith(bytecode) ? bytecode : earlierCreation("StateUpdate", data, 4)
+}
+
+/**
+ * Whether L1 shows that a successor was not created from lignum's creation code. The proposer chooses the hint, so a
+ * miss does not end the search.
+ *
+ * @param hinted the creation in the blocks that the proposal names
+ */
+const hasOtherCreation = async ({ client, contract, deployment }: Subject, build: ContractBuild, hinted: Hex): Promise<boolean> => {
+  const search = new CreationSearch(client)
+  const data = hinted === "0x" ? (await search.anywhere(deployment, [], contract))?.data : hinted
+  if (data === undefined) return search.isFromFactory(deployment, contract)
+  return !data.startsWith(build.contracts.StateUpdate.bytecode) && earlierCreation("StateUpdate", data) === undefined
 }
 
 const versionOf = (build: ContractBuild, bytecode: Hex): string => {
@@ -290,12 +303,9 @@ export const describeSuccessor = Effect.fnUntraced(function*(subject: Subject): 
   if (bytecode !== undefined) return yield* describeUpgrade(subject, build, bytecode, data)
   // A team may install audited code of its own. Only a forger needs lignum's code with another creation.
   if (isCreatedBy(build.contracts.StateUpdate.bytecode, code) || earlierRevisionOf("StateUpdate", code) !== undefined) {
-    const isForged = data === "0x"
-      ? yield* Effect.promise(() => isFromFactory(subject, contract))
-      : earlierCreation("StateUpdate", data) === undefined
     const forged = `${contract} has the code of lignum's contract StateUpdate, but was not created as lignum creates it, ` +
       "so its storage can hold an invented block. Do not approve it"
-    if (isForged) return yield* refuse(forged)
+    if (yield* Effect.promise(() => hasOtherCreation(subject, build, data))) return yield* refuse(forged)
   }
   if (subject.built.length > 0)
     return yield* refuse(`${contract} is not known to be lignum's contract StateUpdate, so --keys cannot be compared`)

@@ -75,7 +75,15 @@ const toolsOf = async (its) => {
     expect(await check(folders)).toMatchObject({ code, [subject]: expect.stringMatching(pattern) })
   }
   const propose = (file, ...words) => its.ok(["propose", ...words, ...its.config, "--out", at(file)])
-  return { create, createByFactory, expectCheck, install, join, name, propose, redeploy, successor }
+  /** Puts a forgery into an honest proposal, whose hint then names later blocks than those of its creation. */
+  const expectRefusedReview = async (forged) => {
+    await propose("upgrade.json", "upgrade")
+    const honest = new RegExp(its.json("successors.json").at(-1).contract.slice(2), "gi")
+    const alike = (found) => found === found.toLowerCase() ? forged.slice(2).toLowerCase() : forged.slice(2)
+    writeFileSync(at("upgrade.json"), JSON.stringify(its.json("upgrade.json")).replace(honest, alike))
+    expect(await its.refused(["review", at("upgrade.json"), ...its.joined])).toContain("was not created as lignum creates it")
+  }
+  return { create, createByFactory, expectCheck, expectRefusedReview, install, join, name, propose, redeploy, successor }
 }
 
 const governed = (name, test, fields = {}) => {
@@ -127,7 +135,10 @@ governed("a contract that takes office twice cannot hide the ones before it", as
 
 governed("a successor with lignum's code and another creation fails, also without an archive node", async (its) => {
   const { chain, create, expectCheck, install, successor } = its
-  const forged = await install(await create(leaving(await chain.getCode({ address: await successor() }))))
+  const forged = await create(leaving(await chain.getCode({ address: await successor() })))
+  await chain.mine({ blocks: 2 })
+  await its.expectRefusedReview(forged)
+  await install(forged)
   await install(await successor())
   const fault = `^missing: StateUpdate .${forged}. was created by other code`
   await expectCheck(2, "their creation", fault)
@@ -138,7 +149,7 @@ governed("a successor with lignum's code and another creation fails, also withou
 })
 
 governed("a successor or a verifier from a factory fails, and gets a warning if the provider cannot show that", async (its) => {
-  const { at, chain, createByFactory, expectCheck, join, name, ok, refused, successor, url } = its
+  const { at, chain, createByFactory, expectCheck, join, name, ok, successor, url } = its
   const verifier = await createByFactory(leaving(await chain.getCode({ address: join.proofSystems["stand-in"].verifier })))
   await name(await successor({ verifiers: [verifier] }))
   for (const folders of [["keys-1"], []]) {
@@ -146,11 +157,7 @@ governed("a successor or a verifier from a factory fails, and gets a warning if 
   }
 
   const forged = await createByFactory(leaving(await chain.getCode({ address: await successor() })))
-  await its.propose("upgrade.json", "upgrade")
-  const honest = new RegExp(its.json("successors.json").at(-1).contract.slice(2), "gi")
-  const alike = (found) => found === found.toLowerCase() ? forged.slice(2).toLowerCase() : forged.slice(2)
-  writeFileSync(at("upgrade.json"), JSON.stringify(its.json("upgrade.json")).replace(honest, alike))
-  expect(await refused(["review", at("upgrade.json"), ...its.joined])).toContain("was not created as lignum creates it")
+  await its.expectRefusedReview(forged)
   await its.install(forged)
   await expectCheck(2, "their creation", `^missing: StateUpdate .${forged}. was created by another contract`)
 
