@@ -58,6 +58,8 @@ const runOnce: ReadonlyArray<string> = [
   "one-provider",
   "outlook",
   "led-chance",
+  "led-chance-books",
+  "led-chance-spikes",
   "led-engines",
   "speed",
   "engines",
