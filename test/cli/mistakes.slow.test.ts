@@ -77,7 +77,8 @@ describe("lignum node answers", () => {
       make: (folder) => rmSync(join(folder, "l1.key")),
       says: [/l1\.key/, /does not exist/]
     },
-    "a second node on one data folder": {
+    "a database that another process has locked, such as a backup or a second node": {
+      exitCode: 1,
       config: { data: "." },
       make: async (folder) => {
         const other = new DatabaseSync(join(folder, "node.db"))

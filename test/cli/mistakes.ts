@@ -15,8 +15,10 @@ export interface Mistake {
   readonly says: ReadonlyArray<RegExp>
   /** What it must not say. */
   readonly hides?: string
-  /** Whether the node must keep trying, because waiting may cure it. Otherwise it must end with exit code 2. */
+  /** Whether the node must keep trying, because waiting may cure it. Otherwise it must end with `exitCode`. */
   readonly passes?: boolean
+  /** 1 if its service manager should start the node again. Default: 2. */
+  readonly exitCode?: number
   /** Whether this user can make the mistake. Default: true. */
   readonly possible?: boolean
   /** References that the node reads. */
@@ -28,7 +30,7 @@ const patience = 60_000
 
 /** Tests that a node answers each mistake with a short message. */
 export const itAnswers = (mistakes: Readonly<Record<string, Mistake>>) => {
-  for (const [name, { config = {}, hides, make, passes = false, possible = true, says, settings }] of Object.entries(mistakes)) {
+  for (const [name, { config = {}, exitCode = 2, hides, make, passes = false, possible = true, says, settings }] of Object.entries(mistakes)) {
     it.runIf(possible)(name, { timeout: patience }, () =>
       inFolder(async (folder, file) => {
         const changes = typeof config === "function" ? config() as object : config
@@ -43,7 +45,7 @@ export const itAnswers = (mistakes: Readonly<Record<string, Mistake>>) => {
         end?.()
         const answer = answerIn(stderr)
         assert(answer !== undefined, stderr)
-        assert.strictEqual(code, passes ? 0 : 2, stderr)
+        assert.strictEqual(code, passes ? 0 : exitCode, stderr)
         assert.isBelow(answer.length, 600, answer)
         assert.notMatch(answer, /\n\s+at /, "no stack")
         if (hides !== undefined) assert.notInclude(stderr, hides)
