@@ -41,6 +41,8 @@ for (const name of globSync("**/*.d.ts", { cwd: dist })) {
 // Only the command is bundled, because a program that imports the library must share its Effect.
 const command = join(dist, "cli", "support", "run.js")
 await bundle(command, join(dist, "command"))
+// The lean package runs the command from its modules: `lean.ts`.
+copyFileSync(command, join(dirname(command), "unbundled.js"))
 writeFileSync(command, `import "../../command/run.js"\n`)
 
 writeFileSync(join(dist, "platform", "process", "commit.txt"), `${findCommit() ?? "unknown"}\n`)

@@ -1,12 +1,12 @@
 /**
  * Turns the package's tarball into the lean one, for projects that only import the library.
  *
- * The lean package has the same name and files. Its manifest leaves out Node, Foundry, Noir and Barretenberg, which
- * npm would otherwise always install: `--omit=optional` also drops the optional packages of a project's own tools,
- * and it must be repeated at every install.
+ * The lean package has the same name and exports. Its manifest leaves out Node, Foundry, Noir and Barretenberg.
+ * `--omit=optional` would not do, because it also drops the optional packages of a project's own tools, and must be
+ * repeated at every install. The command's bundle is left out too, since it repeats Effect, viem and libp2p.
  */
 import { execFileSync } from "node:child_process"
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import lock from "../package-lock.json" with { type: "json" }
@@ -24,7 +24,10 @@ export const writeLean = (full: string, lean: string): void => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-lean-"))
   try {
     execFileSync("tar", ["-xzf", full, "-C", folder])
-    const file = join(folder, "package", "package.json")
+    const at = (path: string): string => join(folder, "package", path)
+    rmSync(at("dist/command"), { recursive: true })
+    renameSync(at("dist/cli/support/unbundled.js"), at("dist/cli/support/run.js"))
+    const file = at("package.json")
     writeFileSync(file, `${JSON.stringify(leanManifest(JSON.parse(readFileSync(file, "utf8"))), null, 2)}\n`)
     execFileSync("tar", ["-czf", lean, "-C", folder, "package"])
   } finally {

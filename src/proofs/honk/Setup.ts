@@ -5,7 +5,7 @@
  * its first points, which are enough for blocks of up to 2^15 gates.
  */
 import { Effect, Schema } from "effect"
-import { existsSync } from "node:fs"
+import { existsSync, realpathSync } from "node:fs"
 import { open, readFile } from "node:fs/promises"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
@@ -53,10 +53,13 @@ const words = (bytes: Uint8Array): ReadonlyArray<string> =>
 const reading = <A>(file: string, read: () => Promise<A>) =>
   Effect.tryPromise({ try: read, catch: (error) => new SetupUnusable({ path: file, reason: systemFault(error)?.reason ?? String(error) }) })
 
+/** pnpm reaches a package through a link. */
+const isPackaged = (folder: string): boolean => existsSync(folder) && realpathSync(folder) === realpathSync(trustedSetup)
+
 /** Reads what a setup is. `bb` would download missing points, so all files are checked here. */
 export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effect.fn.Return<Setup, SetupUnusable> {
   // The package has only compressed points. In another folder, they may be an unchecked download.
-  const isCompressed = path.resolve(folder) === trustedSetup && !existsSync(path.join(folder, setupFiles.g1))
+  const isCompressed = isPackaged(folder) && !existsSync(path.join(folder, setupFiles.g1))
   const g1File = isCompressed ? setupFiles.compressedG1 : setupFiles.g1
   const [g1, g2] = [path.join(folder, g1File), path.join(folder, setupFiles.g2)]
   const size = yield* reading(g1, async () => {

@@ -10,6 +10,7 @@ import { blocksIn, textOf } from "../documents/pages.ts"
 import { expectSettlement, libraryPrograms, packClone, shellIn } from "./user.ts"
 
 const pnpmVersion = "12.31.0"
+const lignum = "node_modules/.bin/lignum"
 
 /** The oldest and the newest Effect of the peer range, each with its test runner. */
 const oldest = { effect: "4.1.0", "@effect/vitest": manifest.devDependencies["@effect/vitest"] }
@@ -31,11 +32,11 @@ beforeAll(async () => {
 describe.each([
   { manager: "npm", tarball: "lignum-lean", versions: oldest },
   { manager: "npm", tarball: "lignum-lean", versions: newest },
-  { manager: "pnpm", tarball: "lignum-lean", versions: oldest },
+  { manager: "pnpm", tarball: "lignum-lean", versions: oldest, settles: true },
   { manager: "pnpm", tarball: "lignum-lean", versions: newest },
-  { manager: "npm", tarball: "lignum", versions: oldest },
+  { manager: "npm", tarball: "lignum", versions: oldest, settles: true },
   { manager: "pnpm", tarball: "lignum", versions: newest }
-])("$tarball with $manager and Effect $versions.effect", ({ manager, tarball, versions }) => {
+])("$tarball with $manager and Effect $versions.effect", ({ manager, settles, tarball, versions }) => {
   const project = join(folder, `${tarball}-${manager}-${versions.effect}`)
   const shell = shellIn(project, { programs, env: { pnpm_config_store_dir: join(folder, "store") } })
   const megabytes = async () => parseInt(await shell.run("du --summarize --block-size=1MB node_modules"))
@@ -76,25 +77,26 @@ describe.each([
     assert.include((await shell.attempt("node prover.mts")).stderr, "join.json: the file does not exist")
   })
 
-  if (!isLean) return
+  if (isLean)
+    it("is small, and leaves the project's Node alone", async () => {
+      assert.isAtMost(added, 300)
+      assert.strictEqual(await shell.run("find node_modules -name 'node-linux-*' -o -name '@aztec*' -o -name '@noir-lang*' -o -name '@foundry-rs*'"), "")
+      await shell.run("test ! -e node_modules/.bin/node")
+    })
 
-  it("is small, and leaves the project's Node alone", async () => {
-    assert.isAtMost(added, 300)
-    assert.strictEqual(await shell.run("find node_modules -name 'node-linux-*' -o -name '@aztec*' -o -name '@noir-lang*' -o -name '@foundry-rs*'"), "")
-    await shell.run("test ! -e node_modules/.bin/node")
-  })
+  if (isLean && settles)
+    it("says what a missing part needs", async () => {
+      const noir = "--circuit node_modules/lignum/examples/counter/rules.nr --crs node_modules/lignum/circuits/crs"
+      for (const words of ["devnet --until-updates 1", "devnet --proof-system ultrahonk --development-crs", `keys build ${noir} --directory keys`]) {
+        const { code, stderr } = await shell.attempt(`${lignum} ${words}`)
+        assert.isAbove(code, 0)
+        assert.match(stderr, /install lignum's full package/)
+        assert.notMatch(stderr, /defect|^\s+at /m)
+      }
+    })
 
-  if (versions !== oldest) return
-
-  it("says what a missing part needs, and settles real proofs, whose workers use the project's Effect", async () => {
-    const lignum = "node_modules/.bin/lignum"
-    const noir = "--circuit node_modules/lignum/examples/counter/rules.nr --crs node_modules/lignum/circuits/crs"
-    for (const words of ["devnet --until-updates 1", "devnet --proof-system ultrahonk --development-crs", `keys build ${noir} --directory keys`]) {
-      const { code, stderr } = await shell.attempt(`${lignum} ${words}`)
-      assert.isAbove(code, 0)
-      assert.match(stderr, /install lignum's full package/)
-      assert.notMatch(stderr, /defect|^\s+at /m)
-    }
-    await expectSettlement(shell, `LIGNUM_ANVIL='${join(packageRoot, "node_modules", ".bin", "anvil")}' ${lignum}`)
-  })
+  if (settles)
+    it("settles real proofs, whose workers use the project's Effect", async () => {
+      await expectSettlement(shell, `LIGNUM_ANVIL='${join(packageRoot, "node_modules", ".bin", "anvil")}' ${lignum}`)
+    })
 })
