@@ -3,6 +3,7 @@
  */
 import { Layer } from "effect"
 import { FetchHttpClient } from "effect/http"
+import { unescape } from "node:querystring"
 import { fetchNearby } from "./OwnMachine.ts"
 
 /** Moves a URL's password into a header. `fetch` takes no address with a password, and its error would show it. */
@@ -10,7 +11,7 @@ export const passwordInHeader = (address: URL, init?: RequestInit): [URL, Reques
   const { password, username } = address
   if (username + password === "") return [address, init]
   const headers = new Headers(init?.headers)
-  headers.set("authorization", `Basic ${Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString("base64")}`)
+  headers.set("authorization", `Basic ${Buffer.from(unescape(`${username}:${password}`)).toString("base64")}`)
   return [Object.assign(new URL(address), { username: "", password: "" }), { ...init, headers }]
 }
 

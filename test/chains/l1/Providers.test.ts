@@ -94,6 +94,13 @@ describe("providers over HTTP", () => {
       assert.match(cureOf({ _tag: "ProviderFailing", provider: "a", reason: "HTTP status 403: invalid host specified" }), /--http\.vhosts/)
     }))
 
+  it.live("a password may have a percent sign that encodes nothing", () =>
+    Effect.gen(function*() {
+      const judge = (_, header) => header === `Basic ${btoa("me:50%off")}` ? "the password is right" : "it is wrong"
+      const client = yield* clientOf((yield* serve(403, "text/plain", judge)).replace("//", "//me:50%off@"))
+      assert.match(reasonOf(yield* errorOf(() => client.getBalance({ address: account }))), /the password is right/)
+    }))
+
   it.live("missing history is told from other failures", () =>
     Effect.gen(function*() {
       const provider = yield* soundProvider
