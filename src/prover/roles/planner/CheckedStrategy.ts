@@ -3,6 +3,7 @@
  * planner keeps running, and still settles, leads its runs and makes redundant proofs.
  */
 import { Effect, Predicate, Schema } from "effect"
+import { inspect } from "node:util"
 import type { CustomStrategy, OpenJob } from "../../../domain/planning/CustomStrategy.ts"
 import { type ConfigurationUnusable, decodeConfiguration } from "../../../platform/config/ConfigurationFile.ts"
 import { describeError } from "../../../platform/errors/InnermostReason.ts"
@@ -52,7 +53,7 @@ export const checkStrategy = Effect.fnUntraced(function*(strategy: CustomStrateg
       try {
         return ask(strategy, jobs)
       } catch (error) {
-        unreported = describeError(error)
+        unreported = describeError(error instanceof Error ? error : inspect(error))
         return []
       }
     },

@@ -102,6 +102,9 @@ story("a node whose function refuses everything still makes its redundant proofs
 
 const faulty = {
   "throws": [() => assert.fail("no price feed"), /no price feed/],
+  "throws something that is no error": [() => {
+    throw Object.assign(Object.create(null), { why: "no price feed" })
+  }, /no price feed/],
   "returns a job that was not offered": [([job]) => [job, { ...job, from: 98, to: 99 }], /not offered: block from 98 to 99/],
   "returns a promise that fails": [async () => assert.fail("late"), /returned a promise/],
   "returns nothing": [() => {}, /no array of jobs/]
