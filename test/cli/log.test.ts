@@ -6,17 +6,6 @@ import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { logEvent } from "../../src/platform/telemetry/Log.ts"
 
 describe("a command's log", () => {
-  it.effect("keeps effect/cluster's warnings about moving shards for debugging, and passes its errors on", () =>
-    Effect.gen(function*() {
-      const join = Effect.andThen(Effect.logWarning("Could not release shards, retrying"), Effect.logError("it has failed"))
-      const levelsAt = Effect.fnUntraced(function*(lowest) {
-        const levels = []
-        yield* withLog(lowest, ({ level }) => void levels.push(level))(Effect.annotateLogs(join, { module: "effect/cluster/Sharding" }))
-        return levels
-      })
-      assert.deepStrictEqual([yield* levelsAt("Info"), yield* levelsAt("Debug")], [["ERROR"], ["DEBUG", "ERROR"]])
-    }))
-
   it.effect("has the words of an event apart from its facts, and both in one line for people", () =>
     Effect.gen(function*() {
       const lines: Array<LogLine> = []

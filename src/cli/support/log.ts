@@ -1,7 +1,7 @@
 /**
  * Formats and writes the log of commands, one line per message, without stack traces.
  */
-import { Effect, Logger, LogLevel, Option, References, Schema } from "effect"
+import { Effect, Logger, type LogLevel, Option, References, Schema } from "effect"
 import { GlobalFlag } from "effect/cli"
 import { countOf } from "../../domain/CountText.ts"
 import { escapeControls, plainText } from "../../platform/errors/PlainText.ts"
@@ -69,20 +69,6 @@ const textOf: Writer<string> = (line, remedy) => {
 }
 
 /**
- * effect/cluster warns at each retry while shards move between hosts, as in every join. Its errors, and lignum's alarms,
- * name lasting faults. So these warnings count as lines for debugging.
- */
-const isShardNoise = ({ facts, level, message }: LogLine): boolean =>
-  level === "WARN" && (facts?.["module"] === "effect/cluster/Sharding" || message.startsWith("Shard lock storage"))
-
-const loggerTo = (write: Writer): Logger.Logger<unknown, void> =>
-  Logger.make((options) => {
-    const line = lineOf(options)
-    if (!isShardNoise(line)) return write(line, options.fiber.getRef(LoggedRemedy))
-    if (LogLevel.isLessThanOrEqualTo(options.fiber.getRef(References.MinimumLogLevel), "Debug")) write({ ...line, level: "DEBUG" })
-  })
-
-/**
  * Runs a program and sends its log to `write`.
  *
  * @param usual the lowest level, unless `--log-level` names another
@@ -90,7 +76,7 @@ const loggerTo = (write: Writer): Logger.Logger<unknown, void> =>
 export const withLog = (usual: LogLevel.LogLevel, write: Writer) => <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.flatMap(Effect.serviceOption(GlobalFlag.LogLevel), (flag) =>
     effect.pipe(
-      Effect.provide(Logger.layer([loggerTo(write)])),
+      Effect.provide(Logger.layer([Logger.make((options) => write(lineOf(options), options.fiber.getRef(LoggedRemedy)))])),
       Effect.provideService(References.MinimumLogLevel, Option.getOrElse(Option.flatten(flag), () => usual))
     ))
 

@@ -26,6 +26,7 @@ import { RoleTransport } from "../rpc/RoleTransport.ts"
 import type { Address, Secret } from "../../platform/net/SecureSocket.ts"
 import * as SocketTransport from "../rpc/SocketTransport.ts"
 import { Database } from "../store/Database.ts"
+import * as ShardLog from "./ShardLog.ts"
 
 /**
  * Groups of shards: for the control roles, and for the commands on jobs of either size. effect/cluster itself uses `default`, on every
@@ -112,5 +113,6 @@ export const layer = (
       runnerAddress: Option.some(RunnerAddress.make(host, port)),
       assignedShardGroups: ["default", ...mine],
       runnerShardWeight: weight
-    }))
+    })),
+    Layer.provide(ShardLog.layer)
   )

@@ -3,11 +3,13 @@
 /** Roles that move between hosts: real sockets, real processes, a real Postgres. */
 import { PgClient } from "@effect/sql-pg"
 import { assert, layer } from "@effect/vitest"
-import { Effect, Fiber, Layer, Option, Redacted, Stream } from "effect"
+import { Effect, Fiber, Layer, Logger, Option, Redacted, References, Stream } from "effect"
 import { Runners } from "effect/cluster"
 import { RpcClient } from "effect/rpc"
 import { type ChildProcess, spawn } from "node:child_process"
 import * as SocketTransport from "../../../src/prover/rpc/SocketTransport.ts"
+import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts"
+import { Database } from "../../../src/prover/store/Database.ts"
 import { freshDatabase, Postgres } from "../../support/postgres.ts"
 import { lookOn, placeHost, quietly, secret } from "./hosts.ts"
 import { until } from "../../support/until.ts"
@@ -24,6 +26,21 @@ const placeProcess = (url: Redacted.Redacted<string>, name: string) =>
   )
 
 layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("control roles", (it) => {
+  it.effect("a program's own logger gets effect/cluster's retries only as lines for debugging", () =>
+    Effect.gen(function*() {
+      const [url, lines] = [yield* freshDatabase, []]
+      yield* lookOn(url)
+      for (const lowest of ["Info", "Debug"]) {
+        const ownLogger = Logger.layer([Logger.make(({ logLevel, message }) => lines.push(`${lowest}: ${logLevel} ${message}`))])
+        yield* placeHost(url, lowest).pipe(Effect.provide(ownLogger), Effect.provideService(References.MinimumLogLevel, lowest))
+      }
+      const { sql } = yield* Effect.provideContext(Database, yield* Layer.build(PostgresDatabase.layer(url)))
+      yield* sql`ALTER TABLE cluster_messages RENAME TO hidden`
+      const retries = () => lines.filter((line) => line.includes("Could not read messages"))
+      yield* until("a host has retried three times", () => retries().length >= 3)
+      assert.isEmpty(retries().filter((line) => !line.startsWith("Debug: Debug")))
+    }))
+
   it.effect("a role is at one host, any host reaches it, and it moves when its host stops", () =>
     Effect.gen(function*() {
       const url = yield* freshDatabase
