@@ -105,6 +105,12 @@ describe("a planner over the ledger", () => {
     assert.deepStrictEqual(startedNumbers(made.decide(0, free)), [2])
   })
 
+  it("ND-4: offers a program's function neither a quarantined block nor those far beyond it", () => {
+    const made = planner(4, { beyondStop: 1, customStrategy: (jobs) => jobs.toReversed() })
+    made.quarantine(blockAtom(1))
+    assert.deepStrictEqual(startedNumbers(made.decide(0, free)), [2])
+  })
+
   it("OC-3: listens for the registered provers before it starts long proofs in a backlog", () => {
     const startsAt = (now, order, firstGuess = 600_000) => {
       const made = planner(4, { rules: { ...defaultHintRules, firstGuess } })

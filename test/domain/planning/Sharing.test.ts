@@ -120,6 +120,12 @@ describe("RW-13: a planner with assigned blocks", () => {
     expect([starts(planner, 0), starts(planner, late - 1), starts(planner, late)]).toEqual([[3, 6], [], [1, 2, 4, 5]])
   })
 
+  it("proves its own whatever a program's function says, and offers that function only late blocks", () => {
+    const [refusing, grasping] = [() => [], (jobs) => jobs.toReversed()].map((customStrategy) => assigned(6, { customStrategy }))
+    expect([starts(refusing, 0), starts(refusing, late)]).toEqual([[3, 6], []])
+    expect([starts(grasping, 0), starts(grasping, late)]).toEqual([[3, 6], [5, 4, 2, 1]])
+  })
+
   it("ignores the order of provers in a rollup without the rule", () => {
     const planner = plannerOf()
     planner.assign({ order: [me, bob], among: 2 }, 0)

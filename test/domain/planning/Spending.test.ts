@@ -150,3 +150,23 @@ describe("OC-8: with consent, a block that holds up the tip", () => {
     expect(buyer({ budget: 5_000n, dear: { 1: 5_000n }, unblocksAtLoss: true }).play(patience).provenTo.number).toBe(0)
   })
 })
+
+describe("OC-8: a program's function that takes every job, the newest first", () => {
+  const customStrategy = (jobs) => jobs.toReversed()
+
+  it("stays within the budget", () => {
+    const { play, prices } = buyer({ customStrategy, budget: 6n * update })
+    expect([play().completeTo, prices.left]).toEqual([24, 6n * usual.submission])
+  })
+
+  it("stops behind a gap only after the whole list of jobs, an update and two rounds", () => {
+    const { bought, play } = buyer({ customStrategy, blocks: 400, stuck: 5 })
+    play(patience)
+    expect(bought.length).toBeLessThanOrEqual(5 + 72 + 4 + 2 * 8)
+  })
+
+  it("stays within the allowance for losses", () => {
+    const withLeft = (left) => buyer({ customStrategy, blocks: 12, dear: { 1: 5_000n }, left, unblocksAtLoss: true }).play(patience)
+    expect([4_399n, 4_400n].map((left) => withLeft(left).provenTo.number)).toEqual([0, 12])
+  })
+})
