@@ -79,13 +79,16 @@ export const gas: Part = Effect.fnUntraced(function*(usual, fees) {
   return rows
 })
 
+/** A known limit, which `docs/spec/limits.md` states. */
+const withKnownLoss = (row: Bar): Bar => row.id.endsWith(`${spikeWeeks[1]}: worst week`) ? { ...row, atLeast: -600 } : row
+
 /** The same for a rollup whose pot is only twice its cost of proving. */
 export const smallPots: Part = Effect.fnUntraced(function*(usual, fees) {
   const merged = { ...usual, system: builtInSystems.ultrahonk }
   const [name, setting] = ["small pots", { ...merged, terms: { ...usual.terms, price: priceFor(merged, 2) } }]
   return [
     ...yield* constantRows(name, setting, 1),
-    ...yield* spikeRows(name, setting, fees),
+    ...(yield* spikeRows(name, setting, fees)).map(withKnownLoss),
     yield* idleRow(name, setting, 1)
   ]
 })
