@@ -13,7 +13,7 @@ export const keysStart = Command.make(
   {
     ...sizes,
     contributors: Flag.String("contributor").pipe(Flag.withDescription("Name of a contributor; once for each, in their order"), Flag.atLeast(2)),
-    beacon: Flag.String("beacon").pipe(Flag.withDescription("Name the later randomness that ends it, like \"Ethereum block 24000000\"")),
+    beacon: Flag.String("beacon").pipe(Flag.withDescription("Future randomness that ends the ceremony, as in \"Ethereum block NUMBER\"")),
     ptau: Flag.String("ptau").pipe(Flag.withDescription("Powers of tau of the public ceremony: powersOfTau28_hez_final_NN.ptau")),
     otherPowersOfTau: Flag.Boolean("other-ptau").pipe(
       Flag.withDescription("Accept powers of tau whose maker all must trust; the manifest says so"),
@@ -30,6 +30,6 @@ export const keysStart = Command.make(
   Command.withDescription("Start a ceremony for keys that real money can depend on"),
   Command.withExamples([{
     command: "lignum keys start --chain-id 7001 --contributor Ada --contributor Ben " +
-      `--beacon "Ethereum block 24000000" --ptau setup.ptau --out start.tar`
+      `--beacon "Ethereum block NUMBER" --ptau setup.ptau --out start.tar`
   }])
 )

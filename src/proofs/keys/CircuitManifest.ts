@@ -89,7 +89,8 @@ export const Ceremony = Schema.Struct({
     /** Where anyone can look the value up. */
     source: Schema.String.check(
       Schema.makeFilter((text: string) =>
-        text.length <= 200 && /\d/.test(text) && !/\p{C}/u.test(text) || "a beacon with the number of a round or block, like \"Ethereum block 24000000\""
+        text.length <= 200 && /\d/.test(text) && !/\p{C}/u.test(text) ||
+        "a beacon with the number of a round or block that does not exist yet"
       )
     ),
     /** 32 bytes, hexadecimal without 0x. Absent before all have contributed. */

@@ -28,7 +28,7 @@ it.live("by docs/rollup/ceremony.md, three people make keys, and one of them ver
     })
 
     yield* makePowersOfTau({ power: smallPower, file: join(folder, /\S+\.ptau/.exec(start)[0]) })
-    yield* run(`${start} --other-ptau`)
+    yield* run(`${start.replace("NUMBER", "99000000")} --other-ptau`)
     const [, hash] = /The hash of your contribution is (\w{64})/.exec(yield* run(ada))
     yield* run(ben)
     yield* run(ben.replace("ben.tar", "cleo.tar").replace("ada.tar", "ben.tar").replace("Ben", "Cleo"))
