@@ -36,6 +36,13 @@ export const writeDurably = Effect.fnUntraced(function*(
   yield* Effect.promise(() => flushFolder(dirname(path)))
 })
 
+/** Gives a finished file its final name, once the file is on the disk. */
+export const publishFile = async (unfinished: string, file: string): Promise<void> => {
+  await flush(unfinished)
+  await rename(unfinished, file)
+  await flushFolder(dirname(file))
+}
+
 /** Gives a finished folder its final name, once all of its files are on the disk. */
 export const publishFolder = async (unfinished: string, folder: string): Promise<void> => {
   for (const entry of await readdir(unfinished, { recursive: true, withFileTypes: true })) {

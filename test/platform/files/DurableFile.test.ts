@@ -6,7 +6,7 @@ import { basename } from "node:path"
 import { beforeEach, describe, expect, it } from "vitest"
 import { writeJson } from "../../../src/platform/config/ConfigurationFile.ts"
 import { readPrivateKey, writePrivateFile } from "../../../src/platform/config/PrivateFile.ts"
-import { publishFolder } from "../../../src/platform/files/DurableFile.ts"
+import { publishFile, publishFolder } from "../../../src/platform/files/DurableFile.ts"
 import { provideSecret, readSecret } from "../../../src/platform/net/SecureSocket.ts"
 import { provideValidatorKey } from "../../../src/rollup/ValidatorKeyFile.ts"
 import { refusal, run, useFolder } from "../../support/files.ts"
@@ -54,6 +54,11 @@ describe("before a command reports a file", () => {
     await run(spied(writing(at("data/file"))))
     expect(steps).toEqual(["flush file.tmp", "rename file", "flush data"])
     expect([statSync(at("data/file")).mode & 0o777, existsSync(at("data/file.tmp"))]).toEqual([0o600, false])
+  })
+
+  it("a ceremony's archive is flushed", async () => {
+    await publishFile(write("all/packed", "archive"), at("all/start.tar"))
+    expect(steps).toEqual(["flush packed", "rename start.tar", "flush all"])
   })
 
   it("a folder of proving keys is flushed with all of its files", async () => {

@@ -21,7 +21,7 @@ import { beaconFrom, type CeremonyRecord, contributionHash, nextContributor } fr
 import { type CeremonyError, examination, examine, keyIn } from "./Examination.ts"
 import { identifyPowersOfTau, PowersOfTauUnpublished } from "./PublishedPowersOfTau.ts"
 import { decodeText, readSmallFile } from "../../../platform/config/SmallFile.ts"
-import { publishFolder } from "../../../platform/files/DurableFile.ts"
+import { publishFile } from "../../../platform/files/DurableFile.ts"
 
 /** The ceremony's plan has a mistake. Correct it, and start again. */
 export class PlanUnusable extends Schema.TaggedError<PlanUnusable>()("PlanUnusable", { reason: Schema.String }) {
@@ -72,7 +72,7 @@ const save = Effect.fnUntraced(function*(
     }
     const packed = path.join(folder, "packed")
     await packCeremony(packed, complete, folder)
-    await publishFolder(packed, path.resolve(output))
+    await publishFile(packed, path.resolve(output))
     return complete
   })
 })
