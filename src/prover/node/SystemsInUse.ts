@@ -83,14 +83,14 @@ const decide = Effect.fnUntraced(function*(
   before: Choice
 ): Effect.fn.Return<Choice, L1Unavailable, L1 | SettlerOptions> {
   const l1 = yield* L1
-  const { predecessors, successor, switchedOff } = office
-  const parameters = yield* askParameters(l1, office, (yield* SettlerOptions).parameters)
+  const { named, predecessors, successor, switchedOff } = office
+  const parameters = yield* askParameters(l1, { predecessors, successor: named }, (yield* SettlerOptions).parameters)
   const isInFile = ({ id, verifyingKeys }: System): boolean => {
     return id in l1.proofSystems && (l1.proofSystems[id]!.verifyingKeys ?? verifyingKeys) === verifyingKeys
   }
   const hasOthers = oneOfEach(all).length < all.length || !all.every(isInFile)
   // Until the first decision, the file describes the state update in office.
-  const taken = yield* takenOnL1(l1, all, office, hasOthers || predecessors > 0 || successor !== null || before.isPaused)
+  const taken = yield* takenOnL1(l1, all, office, hasOthers || predecessors > 0 || named !== null || before.isPaused)
   const systems = taken.map(({ system }) => system)
   if (Array.isReadonlyArrayNonEmpty(systems)) {
     // A name that the node lacks keeps its id for messages, unless another system has that id now.

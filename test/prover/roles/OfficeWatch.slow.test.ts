@@ -2,13 +2,16 @@
  * A node whose state update is switched off and replaced (ST-10, ST-11), under a virtual clock.
  */
 import { assert, describe } from "@effect/vitest"
-import { Clock, Effect, Layer, Result, Stream } from "effect"
+import { Clock, Context, Effect, Layer, Result, Stream } from "effect"
 import { step } from "../../../src/domain/contracts/Settlement.ts"
+import { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
+import { RollupView } from "../../../src/chains/l1/RollupView.ts"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { connectRoles, startRoles } from "../../../src/prover/node/ProverNode.ts"
+import { SystemsInUse } from "../../../src/prover/node/SystemsInUse.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
+import { Settler, SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { prover } from "../../domain/builders.ts"
@@ -65,6 +68,28 @@ describe("a node and its state update", () => {
       assert.include(yield* alarms, "SuccessorNamed")
       yield* pass(30)
       assert.notInclude(yield* alarms, "SuccessorNamed")
+    }).pipe(Effect.provide(world)))
+
+  virtual("ST-10: a node with the file of an expired successor keeps the parameters in office", () =>
+    Effect.gen(function*() {
+      yield* startRoles()
+      yield* decide({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
+      const [l1, options] = [yield* L1, yield* SettlerOptions]
+      const inOffice = options.parameters
+      const inFile = new ProtocolParameters({ ...inOffice, proofDeadline: 2 * inOffice.proofDeadline })
+      const { changes } = Context.get(
+        yield* Layer.build(Layer.provide(SystemsInUse.layer, RollupView.layer)).pipe(
+          Effect.provideService(L1, L1.of({ ...l1, deployedParameters: () => Effect.succeed(inOffice) })),
+          Effect.provideService(SettlerOptions, { ...options, parameters: inFile })
+        ),
+        SystemsInUse
+      )
+      const used = Effect.map(Effect.flatMap(Stream.runHead(changes), Effect.fromOption), ({ parameters }) => parameters)
+      yield* pass(70)
+      assert.deepStrictEqual(yield* used, inOffice)
+      yield* pass(140)
+      assert.notInclude(yield* alarms, "SuccessorNamed")
+      assert.deepStrictEqual(yield* used, inOffice)
     }).pipe(Effect.provide(world)))
 
   virtual("ST-10, ST-11: waits while its verifier is off, tells its operator, and settles again under the successor", () =>

@@ -14,7 +14,12 @@ import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import { retry, type RetryOptions } from "../../../platform/telemetry/Retry.ts"
 
 /** What the validators decided about the state update. */
-export type Office = Pick<RollupState, "predecessors" | "successor" | "switchedOff">
+export interface Office extends Pick<RollupState, "predecessors" | "switchedOff"> {
+  /** Null once the successor has expired. */
+  readonly successor: RollupState["successor"]
+  /** The same, even after it has expired. The node's `join.json` may describe that contract. */
+  readonly named: RollupState["successor"]
+}
 
 /** The node's systems whose proofs L1 does not take now, such as those of a successor. */
 export const SpareSystems = Context.Reference<ReadonlyArray<ProofSystem["Service"]>>("lignum/SpareSystems", {
@@ -46,8 +51,8 @@ export const followOffice = Effect.fnUntraced(function*(
   const { changes } = yield* RollupView
   yield* changes.pipe(
     Stream.map((rollup): Office => {
-      const { predecessors, switchedOff } = rollup
-      return { predecessors, successor: pendingSuccessor(rollup, parameters), switchedOff }
+      const { predecessors, successor: named, switchedOff } = rollup
+      return { predecessors, successor: pendingSuccessor(rollup, parameters), named, switchedOff }
     }),
     Stream.changesWith((left, right) => Equal.equals(left, right)),
     // A provider that is behind may answer for the state before the change. So the node asks again, also without one.
