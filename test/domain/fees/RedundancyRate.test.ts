@@ -17,5 +17,5 @@ it.each([
 ])("RW-12: %s", (_, change, share) => expect(redundancyRate({ ...usual, ...change })).toBeCloseTo(share, 6))
 
 it("a share is printed as none or all only if it is", () => {
-  expect([0, 0.0004, 0.074, 0.999, 1].map(shareText)).toEqual(["0 %", "0.04 %", "7 %", "99 %", "100 %"])
+  expect([0, 2e-15, 0.0004, 0.074, 0.999, 1].map(shareText)).toEqual(["0 %", "< 0.01 %", "0.04 %", "7 %", "99 %", "100 %"])
 })
