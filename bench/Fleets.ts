@@ -5,6 +5,9 @@
  * is at least a tenth as fast as the fastest. The load and the wasted part count only those. All provers start as strangers, so the first third
  * of the blocks is their warm-up, which has a figure of its own. With merges, a lag runs from the last block of an update until the update has
  * a single proof.
+ *
+ * Half of the fleets are told SP1's stated proof time of 25 minutes. Each fleet proves 900 blocks, and none falls
+ * behind. The central queue is the best first-come queue, which may leave slow machines idle. An update has 16 blocks.
  */
 import { type SeededRandom, seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
 import { allKnowing, blockStream, lagsOf, quantile } from "./BlockStream.ts"

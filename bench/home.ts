@@ -3,6 +3,8 @@
  *
  * Real: each prover's process, its gossip with the product's defaults, TCP, NAT and the limits of the lines. The
  * provers have no other role, and the proofs are STAND-INS that prove nothing. Each bar takes the worst proof.
+ *
+ * To fit on two cores, the provers behind NAT get a lower CPU priority, and hints precede the first proof.
  */
 import { Effect, Number as Numbers } from "effect"
 import { type SeededRandom, seededRandom } from "../src/devnet/ledger/SeededRandom.ts"

@@ -9,6 +9,10 @@
  * One factor shortens all times of the trace, and the nodes' configurable times that a run reaches. The nodes'
  * own work, and the times in `notScaled`, stay as they are, so they weigh more than in real time. With
  * `--uplink`, four nodes are behind NAT, and the same factor makes all lines faster and their delays shorter.
+ *
+ * The stand-ins have the sizes of Ethereum's proofs. Their times are fitted to 499 blocks from
+ * eth-act/zkevm-benchmark-runs, as proven by reth on eight RTX 5090. `--trace FILE` replays recorded times instead. The
+ * factor is 10. On a busy machine, pass `--factor 5`.
  */
 import { Clock, Effect, References } from "effect"
 import { whyNoInternet } from "../test/support/internet/needs.ts"

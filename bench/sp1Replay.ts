@@ -1,6 +1,9 @@
 /**
  * A REPLAY: one real node sends a recorded SP1 proof to another over libp2p, which verifies it with SP1's
  * real verifier. Then it sends three changed ones. Nothing is proven here, and nothing is settled.
+ *
+ * The folder of `--inputs` needs `proof.bin`, `program_vk.bin` and `public_values.bin` from
+ * crates/verifier/sp1/tests/fixtures of https://github.com/eth-act/ere at 8961a4e, each with `sp1-` before its name.
  */
 import { Effect, Schedule } from "effect"
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"

@@ -1,6 +1,9 @@
 /**
  * Whether any way to play led runs pays better than the node's own (ST-12, OC-6). All nodes send through a relay.
  * `Surroundings.ts` describes the other provers, and says what a gain is.
+ *
+ * A day's gain scatters by 4 to 6 points, through luck in who is the deputy for a missed run. So the bar of the
+ * strategies that this affects is on the mean of 30 days.
  */
 import { Array, Duration, Effect } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"

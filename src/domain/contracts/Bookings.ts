@@ -3,6 +3,10 @@
  *
  * Example, with runs of 8 blocks and the tip at block 3. A checkpoint waits, so the present run cannot be booked, and A
  * gets blocks 9 to 16. B books 17 to 24, with A as its deputy. When A settles block 16, it gets 25 to 32.
+ *
+ * Known limit: one bond can hold two bookings if the queue of bookings is longer than `leaveDelay`. The operator
+ * leaves, gets its bond back, and books again under a new account. The old run goes to its deputy, which can be the
+ * same operator.
  */
 import { Schema } from "effect"
 import { Address } from "../Hash.ts"

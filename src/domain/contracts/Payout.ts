@@ -1,5 +1,9 @@
 /**
  * What the vault pays for an update and for a redundant proof (RW-1 to RW-4, RW-6, RW-10 to RW-13). Amounts are in wei.
+ *
+ * Known limit: a rival can use up the refund for a small update. After `updateInterval` without an update, the fund
+ * refunds all fixed gas, even for a single block. If a rival then settles just one block of a slow rollup, the other
+ * blocks wait for a further interval.
  */
 import { max, min } from "effect/BigInt"
 import { BlockNumber, Wei } from "../Amount.ts"

@@ -1,5 +1,8 @@
 /**
  * Finds the prover that may prove an update again, and its reward (RW-4).
+ *
+ * Known limit: a prover that registers right before a checkpoint changes whom L1 chooses. It gains one more chance to
+ * be chosen, for a tenth of one update's pots, and must lock a bond for a day.
  */
 import { type Address, type CheckpointId, zeroAddress } from "../Hash.ts"
 import type { StatedTransition } from "./Transition.ts"

@@ -1,5 +1,7 @@
 /**
  * The state update in office, its successor, and verifiers that are switched off (ST-10, ST-11): the pure `Succession`.
+ *
+ * Known limit: an update that reaches L1 just after an upgrade fails, and its sender still pays for the verification.
  */
 import { Result } from "effect"
 import type { Checkpoint, ProverTotals } from "../Checkpoint.ts"

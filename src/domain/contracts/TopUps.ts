@@ -1,5 +1,8 @@
 /**
  * Limits what the settlement fund adds to pots by the certified fees (RW-11). `SettlementFund.sol` explains why.
+ *
+ * Known limit: an empty block earns less than `minPot` if another block under the same checkpoint has more, because the
+ * fund only brings their average to `minPot`. Nodes still expect the full amount.
  */
 import { max, min } from "effect/BigInt"
 import type { Checkpoint } from "../Checkpoint.ts"

@@ -1,5 +1,11 @@
 /**
  * The idle clock, the race, and whose turn it is (ST-4 to ST-6): the pure `Turns`.
+ *
+ * Known limits:
+ * - The order of turns can be influenced. It depends on the hash of the newest checkpoint, which the validators can
+ *   vary by their choice of blocks. It also depends on whose update came last, and on which provers leave.
+ * - A missed turn halves the holder's reputation only at the next update or revert, so a prover that leaves before then
+ *   keeps its reputation. The prover that moves into the vacant place also escapes the penalty for its missed turns.
  */
 import { max } from "effect/BigInt"
 import type { BlockNumber } from "../Amount.ts"

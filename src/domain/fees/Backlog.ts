@@ -2,6 +2,9 @@
  * The backlog: prover gas that is checkpointed on L1 and still unproven beyond the target lag (FM-2).
  *
  * It is a function of public data: headers, the times at which L1 registered checkpoints, and the tip.
+ *
+ * Known limit: under the backlog term, an observer cannot recompute a header's price while proofs are late. The header
+ * does not state the backlog, which also depends on how much of L1 the sequencer had read.
  */
 import { BlockNumber, cappedGas, type ProverGas } from "../Amount.ts"
 

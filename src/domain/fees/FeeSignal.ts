@@ -1,6 +1,11 @@
 /**
  * The L1 signal (FM-3): provers say that the price of proving is too low, and a multiplier answers. The same integers as in the
  * `FeeSignal` contract.
+ *
+ * Known limits:
+ * - A flag keeps its weight even if a missed turn lowers the total reputation in the same voting period. One large and
+ *   one tiny prover can then have enough weight to raise the price.
+ * - A delay in settlement that spans the end of a voting period allows two raises (FM-7).
  */
 import { Result } from "effect"
 import { signalOne } from "../Block.ts"

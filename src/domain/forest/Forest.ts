@@ -11,6 +11,9 @@
  * through that once. The first pieces of the tree cost O(w) after the tip has moved, and then what an added piece changes within w. The
  * window ends where all good ways to go on share their beginning: some tens of pieces for proofs of like length. Only ranges chosen
  * against it stretch it to the whole chain, where a question after a change costs O(n + pieces) at worst.
+ *
+ * Known limit: a prover can win ties by grinding. If all else is equal, nodes choose between two proofs of a block by
+ * their hashes (OC-2). Anyone can randomise a Groth16 proof again, which changes its hash but not whom it pays.
  */
 import { Boundary, type Link, type Piece } from "./Boundary.ts"
 import { Coverage } from "./Coverage.ts"

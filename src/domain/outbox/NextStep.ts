@@ -4,6 +4,11 @@
  *
  * A transaction is pending from its signature until L1 has used its nonce, and meanwhile nothing is
  * signed with another one. So a provider that withholds what this node signs holds one at a time.
+ *
+ * "Nonce too low" is trusted only with a receipt, or with a transaction of the account in a block. Without either, the
+ * transaction counts as spent in full. After a reorg, the node sends the same bytes again. It never cancels because of
+ * a rival's pending transaction. After it has cancelled an update that L1 kept refusing, it avoids that size for five
+ * minutes to an hour.
  */
 import { Result } from "effect"
 import type { TransactionHash } from "../Hash.ts"

@@ -8,6 +8,18 @@
  *
  * Example: block 6 earns 3 gwei. The command asks 5, so the host refuses. The planner now skips block 6, and block 7 of
  * the same size. Once block 6 has waited, its bonus raises its pay to 5 gwei, and the planner starts it again.
+ *
+ * What a proof earns:
+ * - A merge earns its blocks' mean merge share.
+ * - The final proof earns the submitter's share, and after `settling.patience` all that the update pays the node.
+ * - A redundant proof must earn the cost of all its parts.
+ *
+ * Cancelling an order returns nothing. So a buyer orders only two seconds after announcing a task, in which a collision
+ * can show, and never yields after that. It makes no trials, but its first proof runs to the end, so that it learns its
+ * speed. Beside a faster prover, it buys the final proof only after `settling.patience` plus four of that prover's
+ * proofs. After a restart, the settler first finishes the update whose proof it has ordered.
+ *
+ * `Buying.long.test.ts` requires that a node buys at most 1.1 proofs for each one that L1 pays.
  */
 import { Schema } from "effect"
 import { shortAmount } from "../AmountText.ts"

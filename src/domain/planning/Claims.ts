@@ -6,6 +6,10 @@
  * - *Overdue*, after 1.5 times its usual time: idle provers help, one more whenever the time has doubled.
  * - *Stalled*, after 8 times that: one prover tries it, even if it has other work.
  * - *Void*, after 50 times its usual time: it is ignored, however many provers have joined it.
+ *
+ * No claim is overdue before 15 seconds. A fixed wait would not do, because some blocks need many times as long as
+ * expected: either all provers would start on those blocks, or a liar could delay every block. On a slow link, a hint
+ * overtakes a large proof, so a claim outlasts its last hint by up to 30 seconds.
  */
 import type { Address } from "../Hash.ts"
 import { type AtomKey, atomKey, type Range } from "./Atom.ts"

@@ -13,6 +13,10 @@
  *
  * Example, with a lead of 24 minutes. A leads blocks 65 to 128, and has not begun block 70 after a minute. So its
  * deputy B proves it, and 15 more. A's update pays B for none. B leaves A's later runs alone until block 3,072, where the term ends.
+ *
+ * A restart forgives too. No leader is blamed for an update after the deputy's time, because any account may have sent
+ * it. A node counts that time from the run's first block, and L1 from its checkpoint. With rare checkpoints, a late
+ * leader can therefore escape blame.
  */
 import { deputyTimeOf, emptyRota, leadersOf, type Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"

@@ -2,6 +2,8 @@
  * Charges the losses of blocks to the allowance of `LossAllowance.ts`. A block draws its loss when its proof begins.
  * If it begins again, it draws only what it has not drawn before, so a failing prover does not use the allowance up.
  * The charges are stored with the allowance, so that also holds after a restart.
+ *
+ * Beside a later block's loss, the allowance must also cover that of the oldest unproven block.
  */
 import { Schema } from "effect"
 import { max } from "effect/BigInt"

@@ -3,6 +3,9 @@
  *
  * A hint is advice and never a lock. A node judges peers by what it sees itself: what they say about each other, or about
  * how long a proof takes, counts for nothing.
+ *
+ * A node that starts in a backlog would repeat its peers' work. So if the manifest states over 30 seconds for a proof,
+ * the node first listens for up to 15 seconds, until it has heard all registered provers.
  */
 import type { Address } from "../Hash.ts"
 import { atomKey, type Range } from "./Atom.ts"

@@ -4,6 +4,10 @@
  *
  * Example: a block costs 10, a merge 2 and a proof for L1 3. With a budget of 40, the node buys three blocks, which
  * settle for 37. It could pay for a fourth, but then none would settle.
+ *
+ * One expensive block can hold up the node's pay for all later blocks. That pay, net of what the node must still buy,
+ * may cover the block's loss, and each wei covers only one loss. The node first waits for a peer that has claimed the
+ * block, and accepts no loss on a quarantined block until `lignum jobs retry`.
  */
 import type { Atom, Range } from "./Atom.ts"
 import { besideAssembly, leastCost, likelyCosts, type Prices, type Product, quoteOf, whyNotBuy } from "./Buying.ts"

@@ -1,6 +1,9 @@
 /**
  * Decides when a node stands back: it stops proving because another prover replaces nearly all of its proofs with its
- * own. `docs/spec/sharing.md` has the reasons. Times are in milliseconds, by the node's own clock.
+ * own. Times are in milliseconds, by the node's own clock.
+ *
+ * A pause must not make blocks late, even if all nodes pause. So a node still proves a block that has waited clearly
+ * longer than usual. Trials cost work, and a restart forgets the evidence.
  */
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 

@@ -4,6 +4,10 @@
  *
  * It is a norm between nodes, as rendezvous is for proving (OC-3): nothing that L1 knows of, and who does not wait loses nothing by it
  * but the others' patience.
+ *
+ * Rivals could lengthen a node's wait until price votes count (FM-7), by overtaking the node late or by outbidding it.
+ * A node therefore shortens its wait so that its update can arrive before then. It always waits for its rank, with a
+ * head start of at least the default plus the final proof's stated time.
  */
 import { concat, keccak256 } from "viem/utils"
 import type { Lead } from "../contracts/Lead.ts"

@@ -1,5 +1,9 @@
 /**
  * Limits how long a node holds its updates back for a higher price (FM-7). Times are L1's, in seconds.
+ *
+ * A node does not hold in its own turn, near a checkpoint revert, or if no raise is possible. A hold ends when a
+ * checkpoint has waited for two fifths of `idleFallback`. The node then settles normally for the same length of time,
+ * or longer if the hold brought no raise.
  */
 import { rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"

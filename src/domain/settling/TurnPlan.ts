@@ -8,6 +8,12 @@
  *
  * Example: an update has 64 blocks, whose shares are 0.0001 ETH each. Two workers need 10 minutes for a block, so they
  * prove 10 within the hour. The turn is worth 0.001 ETH, and the holder starts nothing while gas costs more.
+ *
+ * A node plans with its hosts' measured times, and with the manifest's until it has some. It gives a turn up if the
+ * proof stops paying, and falls back to the update's proof system if it cannot prove every block in another.
+ *
+ * Known limit: until L1 has estimated a redundant proof, the node guesses the gas, so its first turn after a start can
+ * be in vain. It never sends a redundant proof at a loss.
  */
 
 export interface ProvingSpeed {

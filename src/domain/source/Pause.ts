@@ -12,6 +12,10 @@
  * But a cut gives all later batches other numbers and hashes, which voids their proofs. So no later batch may exist
  * while a cut stands. Had the chain gone on until batch 8 was complete, the validators would keep that batch back for a
  * while. Then they would abandon the cut, close batch 8, and leave the number 7 out (`Detour.ts`).
+ *
+ * A validator proposes no cut if so many others have later blocks that the cut could get no quorum, because its own L2
+ * node then only lags. A new validator finds L1's cuts again (`CutReader.ts`), or copies the batches from another
+ * validator if its L1 provider has pruned those logs.
  */
 import { Array, Duration, Order } from "effect"
 import { quorumOf } from "../QuorumCertificate.ts"

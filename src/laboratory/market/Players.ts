@@ -1,5 +1,5 @@
 /**
- * The ways in which a prover plays the market. To add one, add an entry: scenarios and both engines read it here.
+ * The ways in which a prover plays the market. To add one, add an entry to `all` and to `behaviours`.
  */
 import { Duration } from "effect"
 import type { SettlingConfig } from "../../prover/node/NodeConfig.ts"
@@ -102,3 +102,34 @@ export const needsPureEngine = ({ neverRests, provesNothing, renames, replacesOn
   [neverRests, provesNothing, renames, replacesOneIn, takes, trailsBy, withholds].some((change) => change !== undefined)
 
 export const playerNames = Object.keys(all) as ReadonlyArray<PlayerName>
+
+/** What each player does, for the schema of a scenario. */
+export const behaviours: Readonly<Record<PlayerName, string>> = {
+  "honest": "runs lignum's node as it is",
+  "no-head-start": "ignores the random order in which provers usually settle, and front-runs them",
+  "no-gossip": "proves every block, and settles only its own proofs",
+  "lone-racer": "plays `no-head-start` and `no-gossip` together, with updates of 4 blocks",
+  "gives-none": "uses others' proofs, and shares none",
+  "renames": "proves others' small blocks again while it aggregates them, and earns their pay",
+  "withholds": "keeps its proofs, and settles just before the others",
+  "leads-alone": "plays `replaces`, and helps only as a deputy",
+  "replaces": "as a leader, replaces all of its helpers' proofs with its own",
+  "skims": "as a leader, replaces one in five of its helpers' proofs with its own",
+  "grabs": "proves every block at once, from a new account each time",
+  "changes-accounts": "plays `replaces`, and helps from a new account each time",
+  "snipes": "secretly proves the blocks of a leader that is late, and settles them as soon as it may",
+  "obstructs": "plays `snipes`, announces work that it does not do, and settles as late as it may",
+  "settles-late": "proves every block at once, and settles as late as it may",
+  "drags": "prolongs its lead with a partial update, to settle the next run as its deputy",
+  "baits": "proves its runs in secret, so that helpers work in vain, and settles late, hoping not to be blamed",
+  "picks-deputy": "has a second bond, which never works, and books only when the first would be its deputy",
+  "only-settles": "books runs and settles them, but proves nothing",
+  "only-books": "books runs, but neither proves nor settles",
+  "registers-twice": "runs two nodes with two bonds, a Sybil attack",
+  "turns-only": "settles only when L1 gives it a turn, after hours without an update",
+  "always-flags": "always votes for a higher price",
+  "strikes": "always votes for a higher price, and holds its updates back so that L1 counts the votes",
+  "pauses": "is off for two hours in three",
+  "trails": "proves only blocks that are two hours old, for their age bonus",
+  "visits": "is registered only from its group's `startsAt` to its `stopsAt`"
+}

@@ -10,7 +10,7 @@ import { L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
 import { usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
 import { field } from "../../platform/config/ConfigurationFields.ts"
 import { SettlingConfig } from "../../prover/node/NodeConfig.ts"
-import { playerNames } from "./Players.ts"
+import { behaviours, playerNames } from "./Players.ts"
 
 const between = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }))
 const count = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 1, maximum }))
@@ -149,11 +149,13 @@ const Settling = Schema.Struct({
   dailyBudget: field("The limit of a day's gas beyond earnings", Schema.optionalKey(ConfiguredWei))
 })
 
+const playerList = playerNames.map((name) => `- \`${name}\`: ${behaviours[name]}`).join("\n")
+
 /** Provers that are alike. */
 export const ProverGroup = Schema.Struct({
   name: field("The group's name. Default: the player's", Schema.optionalKey(Schema.NonEmptyString)),
   count: field("The number of provers", defaulting(count(1_000), 1)),
-  player: field("How they behave", defaulting(Schema.Literals(playerNames), "honest")),
+  player: field(`How they behave:\n${playerList}`, defaulting(Schema.Literals(playerNames), "honest")),
   workers: field(
     "Proofs that each makes at once. Default: as many as it needs to prove all blocks alone",
     Schema.optionalKey(count(1_000))

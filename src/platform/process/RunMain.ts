@@ -1,5 +1,14 @@
 /**
  * Runs a program as a process. If it fails for a reason that its user can fix, it says so in one sentence.
+ *
+ * A node, a validator, `post`, `watch` and a program under `runMain` keep running when any of these fails:
+ * - Standard output or error: lines are dropped, and the log later says how many.
+ * - `systemd-notify`: systemd's watchdog may restart the program.
+ * - The receiver of traces, or a client of the API: the spans are lost, or the client is disconnected.
+ * - Reading a changed `join.json`, `rollup.json` or `terms.json`: the program keeps its values, and raises an alarm.
+ * - Writing `api.url`, `rpc.json` or `l1-view.json`: it warns. Commands then need `--url`, or the next start is slower.
+ * - The temporary folder: it raises an alarm, and proofs that need the folder wait.
+ * - DNS: requests are retried. `../net/ConnectionAge.ts` lets a program follow an address that moves.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"

@@ -9,6 +9,7 @@ import type { Dependency } from "../../domain/conditions/Dependencies.ts"
 import { pauseAfter } from "../../platform/telemetry/Retry.ts"
 import { Streaks } from "../jobs/Streaks.ts"
 
+/** The wait before the next takeover for the same dependency. Each further vain takeover quadruples it. */
 const doubtLasts = { first: "5 minutes", longest: "4 hours" } as const
 
 /** A takeover was in vain if the host has the alarm within this time. */

@@ -7,6 +7,9 @@
  * The invariant: the port is open while the host has that role, or is cut off from the database. It closes only once
  * the database confirms that the role has left. After an outage it stays open until another host has the role, so that
  * a client of the same host notices no gap.
+ *
+ * Without the database, the host serves its last known state. `/livez` answers 200, and `/readyz` gives the reason.
+ * Further hosts learn the port from the database, so they cannot open it if the database is down when they start.
  */
 import { Effect, Layer, Option, RcRef, Schedule, Stream, SubscriptionRef } from "effect"
 import { superviseLoops } from "../../platform/process/Loops.ts"

@@ -1,5 +1,7 @@
 /**
  * Fetches missed proofs from peers, page by page, and builds the answers to such requests. This part does not depend on the network.
+ *
+ * A node asks at least once a minute, so a peer that withholds a proof delays it only briefly.
  */
 import { Effect, Option, Random, Result, Schema } from "effect"
 import type { Proof } from "../../domain/Proof.ts"

@@ -6,6 +6,8 @@
  *
  * Example: a rig needs 16 s for a block, and a farm 128 s. The rig is free, so the farm leaves block 1 to it. The farm
  * takes block 2. After 16 s the rig is done, and takes block 3 if that waits. If no job comes, it takes block 2 over.
+ *
+ * A new host counts as fast until it has been timed, and a host that slows down counts as slow after four jobs.
  */
 import type { Dependency } from "../../domain/conditions/Dependencies.ts"
 import type { Capabilities, HostView, JobSpec } from "./Jobs.ts"

@@ -2,6 +2,10 @@
  * Tracks a host's failures for each class of jobs, and finds the class to report. Times are uptimes in milliseconds.
  *
  * Example: a host fails at five merges, and proves a block after each. It reports five failures until a merge succeeds.
+ *
+ * The classes are small and big blocks, merges, ancestry proofs and final proofs. A success resets only the counts of
+ * its own job and class. The report also ends if the host proves other classes, and the failing class has not failed
+ * for ten minutes plus two attempts.
  */
 import type { JobSpec } from "./Jobs.ts"
 import { classOf } from "./JobTimes.ts"

@@ -7,6 +7,10 @@
  *
  * Example: A waits 30 seconds for the file of block 7, and B takes the job. If B waits too, the job stays with B, and
  * nothing counts against it. A takes other blocks again when its download succeeds.
+ *
+ * A broken download is continued or repeated, and does not count against the job. The job also waits if its file would
+ * leave less than 64 MiB on the disk. The attempt fails only if the file's hash differs, or if a request for a missing
+ * part of the witness fails, because the next attempt may get a better witness.
  */
 import { Array, Deferred, Effect, Equal, Exit, Fiber, FiberHandle, Option, Schema, Scope, Stream } from "effect"
 import { type Condition, explainCondition } from "../../domain/Condition.ts"

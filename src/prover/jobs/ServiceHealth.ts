@@ -7,6 +7,9 @@
  *
  * Example: the service refuses block 5, and proves block 6. Five more refusals quarantine block 5. If the service also
  * refuses block 7, nothing counts until its next proof.
+ *
+ * During an outage, the host retries every minute. The service counts as down once it has refused several jobs for 30
+ * seconds.
  */
 import { Duration, Effect } from "effect"
 import { timesOf } from "../../domain/Condition.ts"

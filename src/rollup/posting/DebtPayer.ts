@@ -4,6 +4,12 @@
  *
  * The call takes gas and no ether, so a second one pays nothing twice. It runs only while the poster waits for a
  * checkpoint. As a step of its own, a call that is stuck at its fee limit would keep the nonce from the checkpoint.
+ *
+ * The calls always leave the ether for 20 checkpoints, and half of `l1.dailyBudget`. If a call is still pending when a
+ * checkpoint comes, the poster replaces it after `l1.replaceAfter`.
+ *
+ * Known limit: `payDebts` spends gas on each block between two unpaid blocks, and gets through some 6,000 blocks in one
+ * transaction. So old debts can be costly to pay out.
  */
 import { Duration, Effect } from "effect"
 import { encodeFunctionData } from "viem"

@@ -15,6 +15,10 @@
  *
  * A certificate stays valid for ever, but the chain may drop its batch. So the poster sends and pays only while its
  * source stands by a checkpoint, and cancels what is pending as soon as the source withdraws one.
+ *
+ * A restarted poster does not know what is pending, so it cancels all pending transactions once a third of the
+ * validators report the same number as withdrawn. A cancellation must outbid the registration, so offers stay one raise
+ * below `maxFeePerGas`, unless L1's price is higher than that.
  */
 import { Array, Context, Duration, Effect, Layer, Queue, type Scope, Stream } from "effect"
 import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"

@@ -4,6 +4,9 @@
  * A request by height is not enough, even after the block's hash was checked: a load balancer can send the request to
  * a backend that still has a replaced block. Clients differ in how they take a hash, so each known form is tried in
  * turn. Only a refusal of the form leads to the next one. A backend that lacks the block is an error.
+ *
+ * If a client accepts no hash, the validator asks by height, and compares the block's hash and the witness's parent.
+ * That misses the witness of a replaced block with the same parent.
  */
 import { Effect, Result, Schema } from "effect"
 import { fromRlp, type Hex, keccak256, toHex, toRlp } from "viem"

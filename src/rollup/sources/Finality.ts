@@ -7,6 +7,8 @@
  *
  * A validator that is far behind keeps its anchor until its batches have passed it. It walks down once, by headers
  * alone, and leaves marks on the way. Each batch then needs only the short walk from the next mark.
+ *
+ * If `source.finality` is `latest` or a depth, the anchor is the head. A reorg within the depth raises no alarm.
  */
 import { Array, Effect, Result, Semaphore } from "effect"
 import type { Bytes32 } from "../../domain/Hash.ts"

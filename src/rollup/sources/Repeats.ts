@@ -6,6 +6,8 @@
  * as one, except the known refusals.
  *
  * The pauses add up to three seconds, so a node that is down still raises its alarm in time.
+ *
+ * A request is repeated up to five times, and the validator keeps what it has read meanwhile.
  */
 import { Clock, Duration, Effect } from "effect"
 import { retry } from "../../platform/telemetry/Retry.ts"

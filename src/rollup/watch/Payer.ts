@@ -3,6 +3,9 @@
  *
  * A team replaces its account after a theft, and neither an old `join.json` nor the last day's events know that at
  * once. So an alarm asks for ether only for an account that the team names, and that L1 does not contradict.
+ *
+ * A program with an old `join.json` prints the old address until the new account first pays on L1, and no address
+ * afterwards.
  */
 import type { Address } from "../../domain/Hash.ts"
 import { type Events, only, total } from "./Activity.ts"

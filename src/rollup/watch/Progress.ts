@@ -7,6 +7,9 @@
  *
  * Example: L1 has just reverted batch 3, and has its new checkpoint since a minute. One validator has had the batch's
  * first block since 25 hours, and another one, whose node is new, since an hour. The wait is 25 hours.
+ *
+ * If no validator answers, the wait counts from the block's first checkpoint on L1, and `watch` prints "at least". In a
+ * rollup with its own sequencer, it counts from the block's timestamp.
  */
 import type { ValidatorReport } from "../../domain/source/ValidatorReport.ts"
 import { only, timeOf } from "./Activity.ts"

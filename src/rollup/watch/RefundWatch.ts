@@ -1,5 +1,8 @@
 /**
  * Raises `RefundTooLow` while an update takes more gas than the settlement fund refunds (RW-11).
+ *
+ * For a rollup's own verifier, the simulation on L1 needs `market.verifierGas`. Without that field, the alarm may rest
+ * on receipts alone, and then says so.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Duration, Effect, Schema, Struct } from "effect"

@@ -3,6 +3,8 @@
  *
  * The wait of `Progress.ts` begins when a block is final at a validator. So it stays zero while the chain finalizes
  * nothing, and while the validators are down or cut off from the chain. Neither must pass for a chain without users.
+ *
+ * An L2 without new final blocks counts as idle only if its head has stopped too.
  */
 import type { Condition, ConditionCode } from "../../domain/Condition.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"

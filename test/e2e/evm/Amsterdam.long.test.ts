@@ -1,5 +1,10 @@
 // @module-tag realtime
-/** What Amsterdam changes in a whole block, on a real geth. SP1's program `evm` runs natively. */
+/**
+ * What Amsterdam changes in a whole block, on a real geth. SP1's program `evm` runs natively.
+ *
+ * It covers a batch across the fork, false header fields, and the limits on execution gas, state gas and the block
+ * access list.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Array, Effect } from "effect"

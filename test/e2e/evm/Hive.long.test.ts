@@ -1,5 +1,9 @@
 // @module-tag realtime
-/** hive's test chain, which is part of geth's Go module, through real geth, the source `evm` and the native program. */
+/**
+ * hive's test chain, which is part of geth's Go module, through real geth, the source `evm` and the native program.
+ *
+ * The chain has 595 blocks from Cancun on, of which 565 have Amsterdam.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Array, Effect } from "effect"

@@ -1,5 +1,10 @@
 // @module-tag realtime
-/** SP1's program `evm`, compiled natively, on the blocks and witnesses of a real geth. */
+/**
+ * SP1's program `evm`, compiled natively, on the blocks and witnesses of a real geth.
+ *
+ * It runs 300 random blocks each of Cancun and Prague, and 500 each of Osaka and Amsterdam. Each block has a size or
+ * number just below, at or above a limit. The program must refuse every block that geth refuses.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,6 +1,10 @@
 /**
  * `npm run -s conformance -- FOLDER`: runs Ethereum's blockchain tests through geth's witnesses, the source `evm`, the
  * completion of witnesses, and SP1's program. It needs Go and Rust, and no SP1.
+ *
+ * In a sample of 1,906 files, the program accepts all 16,625 valid blocks that its rules cover, and refuses all 941
+ * invalid ones. For 69 valid blocks, geth's witness is incomplete. For Amsterdam, only 360 files of a draft are
+ * covered, with verdicts from geth: 1,229 valid and 53 invalid blocks.
  */
 import { Effect, Schema } from "effect"
 import { execFileSync } from "node:child_process"

@@ -1,5 +1,10 @@
 // @module-tag realtime
-/** SP1's program `op-evm`, compiled natively, on the blocks and witnesses of a real op-geth and op-node. */
+/**
+ * SP1's program `op-evm`, compiled natively, on the blocks and witnesses of a real op-geth and op-node.
+ *
+ * The 500 random blocks contain every type of transaction, deposits that create, fail and overdraw, changes of every
+ * setting, an L1 that stalls, and values around each limit.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"

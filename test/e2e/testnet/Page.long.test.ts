@@ -1,5 +1,11 @@
 // @module-tag realtime
-/** `LIGNUM_TEST_SPEED=1` runs this in real time. A failure leaves the folder with all logs. */
+/**
+ * Types the commands of "Deploy to a testnet" with the installed tarball, and funds each account as the page says.
+ *
+ * L1 is two geth nodes with default limits, missed slots, reorgs, late finality and competing priority fees. No real
+ * consensus client runs. All clocks run four times as fast, or as `LIGNUM_TEST_SPEED` says: 1 is real time. A failure
+ * leaves the folder with all logs.
+ */
 import { it } from "@effect/vitest"
 import { Effect } from "effect"
 import { cpSync, mkdtempSync, rmSync } from "node:fs"

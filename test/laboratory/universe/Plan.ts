@@ -1,6 +1,11 @@
 /**
  * The plan of one run: a rollup, its provers, and the faults that they meet. It is plain data, so a
  * file can hold it. Times are in seconds from the start.
+ *
+ * Some faults hit only one block, the merges or the final proof, and some stop settlement for 20 to 40 minutes. Provers
+ * have up to eight workers. Over half of the random plans have tight money: small accounts, priority fees that ignore
+ * the base fee, underpriced and costly blocks, and no age bonus. If all provers' own limits may stop the rollup, each
+ * node must raise an alarm instead of settling.
  */
 import { Schema } from "effect"
 import { L1Fork } from "../../../src/domain/fees/ForkGas.ts"

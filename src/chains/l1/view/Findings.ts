@@ -6,6 +6,10 @@
  *
  * Example: a provider adds a revert to its logs. The fold then has generation 1, and the registry has 0. The finding is
  * "the number of reverts is 0 in the contracts, and 1 by the logs".
+ *
+ * The comparison covers the chain of checkpoints, the settled tip, reverts and their announcement, the validators and
+ * provers, bookings, successors, the provers' multiplier, and the vault's balances and debts. It notices if a provider
+ * falsely reports a verifier as disabled, or hides such a report while the program runs.
  */
 import type { BlockNumber } from "../../../domain/Amount.ts"
 import { compareBalances, compareEther, type Difference, explainDifference, type VaultBalances } from "../../../domain/contracts/Audit.ts"

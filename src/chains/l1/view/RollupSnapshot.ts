@@ -1,5 +1,8 @@
 /**
  * Makes the rollup's state from what the contracts store at one L1 block, without older events.
+ *
+ * L1 stores only the hashes of waiting checkpoints, so their content comes from recent logs or from the ledger. Their
+ * certificates are not verified again, because L1 no longer has former validators' keys.
  */
 import { Array, Effect, Option } from "effect"
 import { max } from "effect/BigInt"

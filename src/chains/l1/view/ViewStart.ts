@@ -2,6 +2,8 @@
  * Chooses the state from which a view reads on when it is far behind L1: its own, if the provider
  * has the events since then, and otherwise a snapshot of the contracts at a recent block.
  * The provider must first show an event that is known to exist (`LogDepth.ts`).
+ *
+ * A new program reads all events if the rollup is at most 50,000 L1 blocks old, and `mostRequests` suffice.
  */
 import { Effect, Option, Result } from "effect"
 import { retry, retryForever } from "../../../platform/telemetry/Retry.ts"

@@ -1,6 +1,10 @@
 /**
  * Who gets a node's outgoing connections, beside its bootstrap peers. Identities are free, so the
  * limits count what is not: address ranges, and the peers that told the node of others.
+ *
+ * A range is a /16 of IPv4, or a /32 of IPv6. Each registered prover can claim one peer. Among the peers that dial the
+ * node, bootstrap peers are never dropped for a newcomer, nor are provers while they hold at most three quarters of the
+ * connections (`../libp2p/Admission.ts`).
  */
 import type { PeerId } from "../ProofGossip.ts"
 

@@ -1,6 +1,10 @@
 /**
  * Fetches the file of an announced proof: makes the requests that `Search` chooses, checks the answers, and blames
  * peers for their faults. This part does not depend on the network.
+ *
+ * Slowness costs a peer no points, because honest links can be slow too. An announcer loses points if it sends nothing,
+ * if it refers a client that insists, or if no peer delivers. A node fetches at most 8 files at once, 2 for one
+ * announcer, and none above its `maxProofBytes`.
  */
 import { Clock, Effect, type Fiber, Latch, Option, Random } from "effect"
 import type { Proof } from "../../../domain/Proof.ts"

@@ -1,6 +1,8 @@
 /**
  * The server's side of `FileProtocol.ts`. It sends files in the order that `Uploads` decides, and limits the memory
  * that readers can hold.
+ *
+ * While the proof exchange restarts, a request waits for up to 3 seconds.
  */
 import type { Connection, Stream } from "@libp2p/interface"
 import { Duration, Effect, Option, RcMap, type Scope, Semaphore } from "effect"

@@ -7,6 +7,10 @@
  *
  * Leniency lets each free identity cost more verifications, so it must end: five minutes after the installation, or
  * when the successor expires.
+ *
+ * Leniency begins when the successor is due. An invalid proof then counts as useless, so a peer is still refused after
+ * about 50 of them. If the view of L1 stalls for five minutes meanwhile, the node ignores all messages until it
+ * advances.
  */
 import { Clock, Effect, Layer, Option } from "effect"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"

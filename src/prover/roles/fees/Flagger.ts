@@ -1,6 +1,8 @@
 /**
  * Flags on L1 that the price of proving is too low, according to the operator's policy (FM-3). It flags once per epoch of the signal and
  * never twice (ND-3).
+ *
+ * Known limit: a node that gives up the pending transaction of a flag sends no other flag in that voting period.
  */
 import { Effect, Option, Result } from "effect"
 import type { Header } from "../../../domain/Block.ts"

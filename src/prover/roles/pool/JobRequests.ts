@@ -7,6 +7,9 @@
  *
  * Only a caller's request does any of this. So a job that no caller needs, for instance because a peer has proven its
  * block, stays in quarantine and costs nothing.
+ *
+ * The node asks for a witness again within two minutes of a job's failure, and prefers a ledger that serves another
+ * one.
  */
 import { Context, Duration, Effect, Option, Result } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"

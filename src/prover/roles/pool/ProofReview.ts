@@ -11,6 +11,9 @@
  * Example: a wrong build proves blocks 3 to 6, and L1 refuses the update to block 3. Each review finds nothing, as
  * long as that build verifies. The operator installs the right one. The next review restarts the verifier, which now
  * refuses block 3. That starts a sweep, which finds blocks 4 to 6. The store tells the planner, which proves all four.
+ *
+ * A review runs when the node starts, when L1 refuses an update, and when a merge fails. The final proof can usually be
+ * verified only on L1, so the settler makes it again once L1 has kept refusing it for as long as making it lasted.
  */
 import { Data, Effect, Latch } from "effect"
 import type { BlockNumber } from "../../../domain/Amount.ts"

@@ -9,6 +9,9 @@
  *
  * An example: in a switchover, the old primary comes back as a replica before the address moves. Each new session is
  * refused and closed, and requests wait. The first session after the move is admitted.
+ *
+ * A server is unfit if it is read-only, has a newer version's format, is behind a pooler that shares sessions, or has
+ * the data of another cluster.
  */
 import type { PgConnection } from "@effect/sql-pg"
 import { Effect, type Scope, Semaphore } from "effect"

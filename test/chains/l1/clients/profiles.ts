@@ -3,6 +3,10 @@
  *
  * A profile is only what the cited source or manual says. No such client runs here. Where a client has several modes,
  * the profile is of the one that keeps least. A limit that a profile does not name is anvil's: the states of 256 blocks.
+ *
+ * Behind each profile as their only provider, a validator, `post` and a node settle a batch on the real contracts, with
+ * mock proofs. A further profile combines the lowest limits of the five clients. Behind it, provers also book runs,
+ * take a turn, send a redundant proof, vote, claim, replace a transaction, and restart after a day.
  */
 
 /** A JSON-RPC error, with its HTTP status unless that is 200. */

@@ -1,5 +1,5 @@
 /**
- * The invariants of a cluster. `docs/contributor/universe.md` explains each. Times are in seconds.
+ * The invariants of a cluster. `Invariant` in `../Journal.ts` explains each. Times are in seconds.
  */
 import { Effect } from "effect"
 import { transactionOf } from "../../../../src/laboratory/ModelTransaction.ts"

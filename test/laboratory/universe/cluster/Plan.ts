@@ -1,5 +1,8 @@
 /**
  * The plan of a run with one operator's cluster: its hosts, and the faults of their dependencies. Times are in seconds.
+ *
+ * The signer, peers, disk and proving service are mocks that only answer or fail. A fault cuts, slows or flaps one
+ * dependency of some hosts, or hits only requests that no probe makes.
  */
 import { Schema } from "effect"
 import { seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"

@@ -1,6 +1,10 @@
 /**
  * The team's decisions, by the code of `propose`, `review`, `validator approve` and `decide`. Their files are in
  * memory, and a governor is a single key.
+ *
+ * Signatures and transactions are real, and `DecisionL1.ts` stands in for the provider. No EVM runs a successor's
+ * creation code, so `propose upgrade` neither rehearses nor deploys. The parties get their new `join.json` from the
+ * model, and `successionDelay` is two minutes.
  */
 import { Context, Effect, FileSystem, Schema } from "effect"
 import { HttpClient } from "effect/http"

@@ -1,6 +1,8 @@
 /**
  * The plan of a run on the rollup's side: an existing chain with its validators, posters and provers, and the faults
  * that they meet. Times are in seconds from the start.
+ *
+ * A seed needs about 20 seconds of CPU.
  */
 import { Schema } from "effect"
 import { between, Fault as NodeFault, lasting, providerFields } from "../Plan.ts"

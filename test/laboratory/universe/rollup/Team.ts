@@ -1,6 +1,10 @@
 /**
  * The rollup's team and the validators' operators. They read the alarms, and do what those and the manual say: see
  * `docs/rollup/recovery.md` and `decisions.md`. They begin when the plan's faults are over.
+ *
+ * The team reads the alarms every 30 seconds, and acts on each alarm that it has seen twice in a row. The log marks
+ * that with `TEAM`. Unlike the runbook, it deletes a wrong `batches.db` at all validators at once, which may make a
+ * ledger restart necessary.
  */
 import { Effect } from "effect"
 import { revertDueAt } from "../../../../src/domain/contracts/Turns.ts"
