@@ -402,6 +402,8 @@ export class BatchMaker {
     this.#state = disagrees ? Making.outOfStep(this.#state) : Making.afterFault(this.#state)
     const isOfSurcharge = fault._tag === "SourceFault" && fault.isOfSurcharge === true
     if (code !== "SourceDown" || isOfSurcharge) yield* isOver("SourceDown")
+    // An archive node that replaces a pruned one may sync for days before the next batch.
+    if (code === "SourceBehind") yield* isOver("SourcePruned")
     this.#blocks.forget()
     const rollup = yield* follower.present
     if (yield* store.restoreRegistered()) this.#goOnFromNewest()

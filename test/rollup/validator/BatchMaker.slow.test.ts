@@ -37,6 +37,14 @@ for (
   })
 }
 
+test("SourcePruned ends when an archive node has replaced that node, although it still syncs", function*(world, validator) {
+  yield* world.after(5, { final: 4 })
+  yield* world.after(30, { final: 8, oldest: 7 })
+  assert.deepStrictEqual(yield* validator.codes(), ["SourcePruned"])
+  yield* world.after(300, { final: 2, oldest: 0 })
+  assert.deepStrictEqual(yield* validator.codes(), ["SourceBehind"])
+})
+
 test("names a node of another chain, also a shorter one, and offers no cure for a disaster", function*(world, validator) {
   yield* world.after(5, { final: 6 })
   yield* world.post(6)
