@@ -3,6 +3,11 @@
  * survive. Times are in milliseconds, amounts in wei. `docs/reference/measurements.md` has the reasons.
  *
  * Deployed contracts are compared with these results. So a change needs a new edition in `rollup/config/Defaults.ts`.
+ *
+ * `settling.blocksPerUpdate` starts at `checkpointInterval`. It doubles while an update's fixed gas, at the highest
+ * base fee, costs more than a quarter of the blocks' pots. It stops before the chain would need more than half of
+ * `targetLag` for those blocks, or at the proof system's limit. `settling.maxBlocks` lets one turn settle all blocks
+ * since the previous turn.
  */
 import { type MarketRules, refundDue } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"

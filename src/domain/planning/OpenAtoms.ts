@@ -1,5 +1,7 @@
 /**
  * The work that a forest of proofs still needs, the most critical first (OC-3).
+ *
+ * The final proof is no atom. It gets the next free worker of the node that settles.
  */
 import { Iterable } from "effect"
 import { Forest, type Piece } from "../forest/Forest.ts"

@@ -1,5 +1,9 @@
 /**
  * What becomes of this node's own credit (RW-5, ND-5).
+ *
+ * Beside `claimAtLeast`, a node also claims once its credit exceeds the account's balance, or while it has the alarm
+ * `AccountLow`. If the account can pay for at most `lastUpdates` more updates, a claim may cost up to half of the
+ * credit.
  */
 import { Schema } from "effect"
 import { min } from "effect/BigInt"
