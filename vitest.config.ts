@@ -1,6 +1,7 @@
 import { join } from "node:path"
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config"
 import { buildFolder, packageRoot } from "./src/platform/process/Folders.ts"
+import { RequiredFirst } from "./test/support/ci/RequiredFirst.ts"
 import { needs } from "./test/support/needs.ts"
 
 const minute = 60_000
@@ -39,6 +40,7 @@ export default defineConfig({
       size("long", 30, ["test/**/*.long.test.ts"], manual),
       alone(size("manual", 30, manual))
     ],
+    sequence: { sequencer: RequiredFirst },
     // A file gets a tag by a line like `// @module-tag postgres`, and a single test by its option `tags`.
     tags: [
       ...needs.map(({ missing, tag }) => ({ name: tag, skip: missing !== undefined })),

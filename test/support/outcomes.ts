@@ -14,12 +14,12 @@ export const hasFailed = ({ failures }: Outcome) => failures.length > 0
 const week = 7 * 86_400_000
 
 /** Only failures print their output. A file that has not finished at `endsAt` has no outcome. */
-const vitest = async (args: ReadonlyArray<string>, endsAt: number): Promise<ReadonlyArray<Outcome>> => {
+const vitest = async (args: ReadonlyArray<string>, endsAt: number, env = {}): Promise<ReadonlyArray<Outcome>> => {
   const report = join(buildFolder, `tests-${process.pid}.json`)
   const reporters = ["--reporter=minimal", `--reporter=${join(import.meta.dirname, "FileReporter.ts")}`]
   const limit = Math.min(Math.max(endsAt - Date.now(), 0), week)
   mkdirSync(buildFolder, { recursive: true })
-  const ending = await runWithin(limit, binary("vitest"), ["run", ...reporters, ...args], { LIGNUM_TEST_REPORT: report })
+  const ending = await runWithin(limit, binary("vitest"), ["run", ...reporters, ...args], { ...env, LIGNUM_TEST_REPORT: report })
   const files = existsSync(report) ? JSON.parse(readFileSync(report, "utf8")) : []
   rmSync(report, { force: true })
   if (ending === "interrupted") process.exit(130)
@@ -27,8 +27,8 @@ const vitest = async (args: ReadonlyArray<string>, endsAt: number): Promise<Read
 }
 
 /** Runs the files that `filters` select. A second try has the machine, and a new process, for itself. */
-export const withSecondTries = async (filters: ReadonlyArray<string>, flags: ReadonlyArray<string>, endsAt = Infinity) => {
-  const first = await vitest([...flags, ...filters], endsAt)
+export const withSecondTries = async (filters: ReadonlyArray<string>, flags: ReadonlyArray<string>, endsAt = Infinity, env = {}) => {
+  const first = await vitest([...flags, ...filters], endsAt, env)
   const retried = first.filter(({ earnsSecondTry }) => earnsSecondTry).map(({ name }) => name)
   return { first, second: retried.length > 0 ? await vitest([...flags, "--maxWorkers=1", ...retried], endsAt) : [] }
 }

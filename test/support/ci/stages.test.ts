@@ -9,18 +9,16 @@ const files = { larger: [formats, release, upgrade, slow, heavy, other, manual],
 
 it("the promises come first and are required, and no file runs twice", () => {
   expect(stagesOf({ ...files, rerun: [] })).toMatchObject([
-    { files: [formats, release, upgrade], isRequired: true },
-    { files: [slow], isRequired: false },
-    { files: [heavy], isRequired: false }
+    { files: [formats, release, upgrade, slow], required: [formats, release, upgrade] },
+    { files: [heavy], required: [] }
   ])
 })
 
 it("a trailer makes a file of any size required, by its path or the end of it", () => {
   const rerun = rerunPaths(`./${slow}, Two.heavy\n\nPage.long.test.ts\ntest/Deleted.slow.test.ts\n`)
-  expect(stagesOf({ ...files, rerun }).map((stage) => stage.files)).toEqual([
-    [formats, release, upgrade, slow, heavy, manual],
-    [],
-    []
+  expect(stagesOf({ ...files, rerun })).toMatchObject([
+    { required: [formats, release, upgrade, slow, heavy, manual] },
+    { files: [] }
   ])
 })
 

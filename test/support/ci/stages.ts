@@ -6,8 +6,8 @@ import { broken, withSecondTries } from "../outcomes.ts"
 export interface Stage {
   readonly name: string
   readonly files: ReadonlyArray<string>
-  /** Whether a file that does not finish in time fails the run. */
-  readonly isRequired: boolean
+  /** The files among `files` that start first, and that fail the run if they do not finish in time. */
+  readonly required: ReadonlyArray<string>
 }
 
 export const shards = 7
@@ -25,7 +25,8 @@ export const namesFile = (path: string, file: string): boolean => [path, `${path
 const isPromise = (file: string): boolean => /^test\/e2e\/(promises\/|guides\/Upgrade\.)/.test(file)
 
 /**
- * The required files come first, and no file runs twice.
+ * No file runs twice. The required files share a stage with the slow tests, because some promises wait in real time for
+ * a quarter of an hour, and would leave the machine idle.
  *
  * @param larger all test files that `npm test` leaves out
  */
@@ -35,17 +36,18 @@ export const stagesOf = (
   const required = larger.filter((file) => isPromise(file) || rerun.some((path) => namesFile(path, file)))
   const others = (files: ReadonlyArray<string>) => files.filter((file) => !required.includes(file))
   return [
-    { name: "the promises and reruns", files: required, isRequired: true },
-    { name: "the slow tests", files: others(slow), isRequired: false },
-    { name: "one shard of the heavy and long tests", files: others(shard), isRequired: false }
+    { name: "the promises, the reruns and the slow tests", files: [...required, ...others(slow)], required },
+    { name: "one shard of the heavy and long tests", files: others(shard), required: [] }
   ]
 }
 
 /** Runs a stage until `endsAt`. Returns the outcomes of both tries, and the files that have not finished. */
-export const runStage = async ({ files, isRequired }: Stage, endsAt: number, flags: ReadonlyArray<string> = []) => {
+export const runStage = async ({ files, required }: Stage, endsAt: number, flags: ReadonlyArray<string> = []) => {
   const hasWork = files.length > 0 && Date.now() < endsAt
-  const { first, second } = hasWork ? await withSecondTries(files, flags, endsAt) : { first: [], second: [] }
+  const env = { LIGNUM_TEST_REQUIRED: required.join("\n") }
+  const { first, second } = hasWork ? await withSecondTries(files, flags, endsAt, env) : { first: [], second: [] }
   const unfinished = files.filter((file) => !first.some(({ name }) => name === file))
-  const late: ReadonlyArray<Outcome> = unfinished.map((name) => broken(name, "it is required, and did not finish in time"))
-  return { first: isRequired ? [...first, ...late] : first, second, unfinished }
+  const late: ReadonlyArray<Outcome> = unfinished.filter((name) => required.includes(name))
+    .map((name) => broken(name, "it is required, and did not finish in time"))
+  return { first: [...first, ...late], second, unfinished }
 }
