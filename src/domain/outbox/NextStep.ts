@@ -279,7 +279,8 @@ const replace = (situation: Situation, because = "L1 did not include it for less
 
 /**
  * A claim, a flag or a booking would keep updates waiting until gas is as cheap again as it was. So would an update whose
- * earnings were computed at a lower base fee, although its refund and its bonus have grown since.
+ * earnings were computed at a lower base fee, although its refund and its bonus have grown since. So these are
+ * cancelled: the update only if its limit on losses keeps its offer below the base fee.
  */
 const withoutReplacement = (situation: Situation, hold: NoBid): Step => {
   const { account: { market }, flight: { fees, outgoing: { cancelled, kind, mustPay } }, overdue } = situation

@@ -9,12 +9,14 @@
  */
 export type Trust = { readonly _tag: "Newcomer" | "Proven" } | { readonly _tag: "Suspended"; readonly until: number }
 
+/** A newcomer's credit, and the highest credit. */
 const initial = 4
 const most = 24
 /** A proof earns so much of its size. */
 const earned = 0.5
 /** The most that one running claim costs a proven peer, because a proof may take long without its fault. */
 const mostOpen = 2
+/** A first suspension lasts an hour (`suspension` in `Hint.ts`), and further ones double up to so many times. */
 const mostDoublings = 6
 
 export class Credit {

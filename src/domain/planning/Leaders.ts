@@ -17,6 +17,9 @@
  * A restart forgives too. No leader is blamed for an update after the deputy's time, because any account may have sent
  * it. A node counts that time from the run's first block, and L1 from its checkpoint. With rare checkpoints, a late
  * leader can therefore escape blame.
+ *
+ * A node leaves each block of a shunned leader alone for the whole lead. In other runs, it waits a quarter of the lead
+ * before it uses a proof of that leader, or of any account without a bond.
  */
 import { deputyTimeOf, emptyRota, leadersOf, type Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"

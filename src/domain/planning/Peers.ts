@@ -2,7 +2,7 @@
  * The provers that share the work (OC-3). It passes their hints and proofs on to `Peer.ts`, `Claims.ts`, `Credit.ts` and `Paces.ts`.
  *
  * A hint is advice and never a lock. A node judges peers by what it sees itself: what they say about each other, or about
- * how long a proof takes, counts for nothing.
+ * how long a proof takes, counts for nothing, because liars would vouch for each other.
  *
  * A node that starts in a backlog would repeat its peers' work. So if the manifest states over 30 seconds for a proof,
  * the node first listens for up to 15 seconds, until it has heard all registered provers.

@@ -8,6 +8,10 @@
  * One expensive block can hold up the node's pay for all later blocks. That pay, net of what the node must still buy,
  * may cover the block's loss, and each wei covers only one loss. The node first waits for a peer that has claimed the
  * block, and accepts no loss on a quarantined block until `lignum jobs retry`.
+ *
+ * The budget must cover the earlier blocks that no peer has claimed, the merges and the final proofs. Until their
+ * prices are known, a merge counts as one block, and a final proof as two. OC-8's limits on exposure stop merges at the
+ * same distances as blocks, and let running orders finish.
  */
 import type { Atom, Range } from "./Atom.ts"
 import { besideAssembly, leastCost, likelyCosts, type Prices, type Product, quoteOf, whyNotBuy } from "./Buying.ts"

@@ -99,7 +99,10 @@ const whileStandingBack = (before: StandingBack, update: PaidUpdate, now: number
 export const afterUpdate = (standing: Standing, update: PaidUpdate, now: number): Standing =>
   standing._tag === "Proving" ? whileProving(standing, update, now) : whileStandingBack(standing, update, now)
 
-/** The longest time for which a node leaves a block to others. It ends before blocks are late or turns begin. */
+/**
+ * The longest time for which a node leaves a block to others: two thirds of `targetLag`, or half of `idleFallback` if
+ * that is less. So it ends before blocks are late or turns begin.
+ */
 export const longestWaitOf = ({ idleFallback, targetLag }: Pick<ProtocolParameters, "idleFallback" | "targetLag">): number =>
   Math.floor(1_000 * Math.min(2 * targetLag / 3, idleFallback / 2))
 

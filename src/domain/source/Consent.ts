@@ -4,6 +4,9 @@
  * L1 takes a certificate for ever, but a validator follows its chain when that drops a batch. Only an answer that
  * contradicts a batch withdraws the signature. Silence does not, or each restart of a validator would cancel a sound
  * registration.
+ *
+ * A validator contradicts a batch if it reports another batch of that number, a shorter ledger, or that its L2 node has
+ * other blocks.
  */
 import { Order } from "effect"
 import type { Checkpoint } from "../Checkpoint.ts"

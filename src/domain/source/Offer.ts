@@ -84,8 +84,8 @@ export interface Pace {
 }
 
 /**
- * How far a checkpoint may be from its parent. An update that cannot end at a checkpoint must also
- * prove the headers up to the next one (ST-2), and the settlement fund does not refund that gas.
+ * How far a checkpoint may be from its parent: at most `settling.maxBlocks`. An update that cannot end at a checkpoint
+ * must also prove the headers up to the next one (ST-2), and the settlement fund does not refund that gas.
  */
 const spanOf = ({ checkpointInterval: interval, maxBlocks }: Pace): number => {
   const registryLimit = 2_048

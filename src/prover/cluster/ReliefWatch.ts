@@ -16,6 +16,7 @@ import type { Probes } from "./Probes.ts"
 import { type Dependencies, gainOfMove, guardsOf, lacksOf, probedOutagesOf, type Standing, suspectsIn } from "./Relief.ts"
 import { MarkOutages } from "./SharedAlarms.ts"
 
+/** The time between two looks, and so between two probes of a dependency that any host lacks. */
 const interval = "15 seconds"
 
 /** The looks in a row at which a move must gain. A common outage reaches and leaves the hosts at different times. */

@@ -37,6 +37,7 @@ export interface ScoreOptions {
 
 const minute = 60_000
 
+/** A peer without merits is refused after three invalid proofs, for at least ten minutes. */
 export const defaultScores: ScoreOptions = {
   delivered: 5,
   most: 100,

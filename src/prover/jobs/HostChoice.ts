@@ -8,6 +8,10 @@
  * takes block 2. After 16 s the rig is done, and takes block 3 if that waits. If no job comes, it takes block 2 over.
  *
  * A new host counts as fast until it has been timed, and a host that slows down counts as slow after four jobs.
+ *
+ * A merge or a final proof waits for a fast host, even for a busy one. Any host may begin a job that has failed twice,
+ * or that has waited for as long as that host needs. A fast host takes a job over only if the rest would last over
+ * twice as long as the fast host needs for all of it.
  */
 import type { Dependency } from "../../domain/conditions/Dependencies.ts"
 import type { Capabilities, HostView, JobSpec } from "./Jobs.ts"

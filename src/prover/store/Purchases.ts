@@ -63,6 +63,7 @@ export class Purchases extends Context.Service<Purchases, PurchaseBook | undefin
 
 /** So many lost purchases of one job pause that job. So many in a row, of any jobs or of one kind, pause those. */
 const mostLost = { ofJob: 2, inRow: 3 }
+/** How long a pause lasts, in milliseconds. One job's lost purchases count only within this time. */
 const pause = 3_600_000
 
 /** The number of prices to read of each kind of proof. */

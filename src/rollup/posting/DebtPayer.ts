@@ -26,6 +26,7 @@ import { type PosterState, readPosterState, type StateServices, viewWhere } from
 
 const step = "crediting the vault's debts to the provers"
 
+/** The most gas of a call. A call covers 256 or 64 blocks if they fit into this gas, and otherwise 16. */
 const mostGas = 1_000_000n
 
 /** The pause doubles while calls credit nothing: the blocks may have no debts, or a provider may have invented them. */

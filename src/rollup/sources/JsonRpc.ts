@@ -38,7 +38,8 @@ const writtenAtOnce = 2 ** 20
 
 /**
  * The most bytes of an answer in memory. The chain's users decide the size of a block's body, traces and results, so
- * those limits are high enough that no block can stop a validator.
+ * those limits are high enough that no block can stop a validator: 2 GiB for CometBFT's `block_results`, 512 MiB for
+ * traces and receipts, and 256 MiB for a raw block. Any other answer in memory may have 64 MiB.
  */
 const answerLimitOf = (method: string): number => {
   if (method === "block_results") return 2 ** 31

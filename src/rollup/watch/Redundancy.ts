@@ -6,7 +6,8 @@ import type { Redundancy } from "./Status.ts"
 
 /**
  * The time of the newest redundant proof. Such proofs can be days apart, so one that has left the window still counts.
- * One that has vanished from within the window was taken back by a reorganisation.
+ * One that has vanished from within the window was taken back by a reorganisation. After a restart, only the proofs
+ * within the window are known.
  *
  * @param before the result for the previous window
  */

@@ -7,6 +7,10 @@
  *
  * Example: the only provider omits logs from 9:00 to 12:00. The view reads again every 30 seconds. At 9:10, 10:10 and
  * 11:10 it also tries all events, and then a snapshot. Soon after 12:00, a reading from the state of 9:00 is confirmed.
+ *
+ * If only the vault's balances or a certificate differ with every provider, the contracts may be at fault. The program
+ * then goes on with that view, and reads the logs again every two minutes. `ProviderFailing` lists all providers until
+ * the difference ends.
  */
 import { Duration } from "effect"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
