@@ -7,9 +7,10 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { packageRoot } from "../../src/platform/process/Folders.ts"
 
-/** Runs lignum in a process that takes itself for another machine. */
+/** Runs lignum in a process that takes itself for another machine. A Node that this process starts does not pretend. */
 const pretending = (properties, ...words) => {
-  const pretence = `for (const [name, value] of Object.entries(${JSON.stringify(properties)})) Object.defineProperty(process, name, { value })`
+  const pretence = `process.execArgv = []
+    for (const [name, value] of Object.entries(${JSON.stringify(properties)})) Object.defineProperty(process, name, { value })`
   const args = ["--import", `data:text/javascript,${encodeURIComponent(pretence)}`, join(packageRoot, "src", "main.ts"), ...words]
   return spawnSync(process.execPath, args, { encoding: "utf8" })
 }
