@@ -68,6 +68,8 @@ it.live("ST-10: a running rollup leaves BN254, and L1 refuses a forged proof", (
     ))
     expect(yield* precompilesOf(first)).toEqual(expect.arrayContaining(bn254))
 
+    const present = () => fetch(`http://127.0.0.1:${api}`).then((answer) => answer.json())
+    yield* until("the three blocks that the check needs", present, { holds: ({ block }) => block >= 3, within })
     // For development keys, the check would only warn of a lax verifier.
     const { stdout: checks } = yield* run(build)
     expect(checks).toMatch(/✓ (\d+) of \1 checks passed/)
