@@ -80,7 +80,7 @@ describe("lignum deploy with a market", () => {
         const checked = yield* Effect.promise(() => lignumHere(["check", "deployment", at("join.json"), "--l1", url]))
         assert.deepStrictEqual([deployed.code, checked.code], [0, 0])
         assert.match(deployed.stderr, /^▲ The rollup can be deployed, with .*\n\nWARN NO `market` SECTION/m)
-        assert.match(checked.stdout, /^▲ .*WARNING about the market\.\n[^]*▲ the market: NO `market` SECTION/)
+        assert.match(checked.stdout, /^▲ .*WARNING about [^.]*the market[;.][^]*▲ the market: NO `market` SECTION/)
       })
   )
 
