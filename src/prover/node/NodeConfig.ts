@@ -144,7 +144,7 @@ export const SettlingConfig = Schema.Struct({
   patience: field("Wait this long to settle an incomplete or unprofitable update", defaulting(FiniteDuration, Duration.minutes(2))),
   profitableOnly: field("Settle only updates that earn their gas, until `patience` has passed", defaulting(Schema.Boolean, true)),
   /** Without it, `profitableOnly: false` allows any loss. */
-  maxLoss: field("Lose at most this much by an update, also in a turn (default: 0.01 ETH, or none without `profitableOnly`)", Schema.optionalKey(amount)),
+  maxLoss: field("Loss limit for any update (default: 0.01 ETH; none without `profitableOnly`)", Schema.optionalKey(amount)),
   maxFeePerGas: field("Offer at most this fee per gas in any transaction, like `30 gwei`", defaulting(amount, usualMaxFeePerGas)),
   maxPriorityFeePerGas: field("Offer at most this priority fee per gas, like `2 gwei`", defaulting(amount, usualMaxPriorityFeePerGas)),
   minPriorityFeePerGas: field("Offer at least this priority fee per gas (default: 0.001 gwei)", Schema.optionalKey(amount)),
