@@ -95,8 +95,11 @@ describe("lignum node", () => {
 
   it("logs from the level that --log-level names", () =>
     inFolder(async (_, config) => {
-      const logUntil = async (level, line) => (await lignumHere(["node", "--config", config, "--log-level", level], { until: (log) => line.test(log) })).stderr
+      const logUntil = async (level, ...lines) => {
+        const until = (log) => lines.every((line) => line.test(log))
+        return (await lignumHere(["node", "--config", config, "--log-level", level], { until })).stderr
+      }
       expect(await logUntil("error", / ERROR /)).not.toMatch(/ (INFO|WARN) /)
-      expect(await logUntil("debug", / DEBUG peers: /)).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ INFO NodeRunning: /m)
+      expect(await logUntil("debug", / DEBUG peers: /, /NodeRunning/)).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ INFO NodeRunning: /m)
     }))
 })
