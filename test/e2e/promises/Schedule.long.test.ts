@@ -49,6 +49,8 @@ it.live.skipIf(!hasRevision(revision))("no batch is signed without its surcharge
     expect(existsSync(at("terms.json"))).toBe(false)
     addSchedule(at("keys"), { surcharges: { KZG: 40 } })
     expect(yield* change("--schedule", "keys", "--from-batch", "7")).toMatchObject({ code: 0, stderr: expect.stringContaining("0.5.0") })
+    // The poster reads terms.json every few seconds. Until then, it would have batch 7 signed under the old terms.
+    yield* shows(`${post.url}/status`, "TermsDiffer")
     const check = lignum("check", "source", "--join", at("join.json"), "--source", source)
     expect((yield* check).stdout).toMatch(/✗ surcharges[^]*lacks "usage": true/)
     setHeight(124, { KZG: "5" })
