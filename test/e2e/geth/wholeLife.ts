@@ -41,7 +41,10 @@ const replacesInThePool = Effect.fnUntraced(function*(geth, rig, node) {
     const checkpoints = { address: rig.deployment.registry, abi: checkpointRegistryAbi, eventName: "CheckpointRegistered", fromBlock: 0n }
     yield* rig.until("block 16 has a checkpoint", Effect.promise(async () => (await geth.client.getContractEvents(checkpoints)).at(-1).args.number === 16n))
     yield* geth.stop
-    yield* geth.start([`--miner.gasprice=${parseGwei("1")}`, `--gpo.maxprice=${parseGwei("0.7")}`])
+    // geth would otherwise suggest the tips of the last 20 blocks. From those, the node needs some 60 replacements.
+    const tip = parseGwei("0.7")
+    yield* geth.start([`--miner.gasprice=${parseGwei("1")}`, `--gpo.maxprice=${tip}`, `--gpo.ignoreprice=${tip}`])
+    assert.strictEqual(yield* Effect.promise(() => geth.client.estimateMaxPriorityFeePerGas()), tip)
   }).pipe(Effect.ensuring(Effect.sync(() => process.kill(node.pid, "SIGCONT"))))
   const offers = new Map()
   yield* rig.until(
