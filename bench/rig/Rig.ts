@@ -136,11 +136,12 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
     const provers: Array<Prover> = []
     const nodes = new Map<string, RigNode>()
 
-    const giveUp = (what: string) => Effect.die(new Error([what, ...[...nodes.values()].map(lastWarnings)].join("\n")))
+    const giveUp = (what: string, cause?: unknown) =>
+      Effect.die(new Error([what, ...[...nodes.values()].map(lastWarnings)].join("\n"), { cause }))
 
     const until: Rig["until"] = (what, holds, within = "5 minutes") =>
       Waiting.until(what, holds, { every: "250 millis", within }).pipe(
-        Effect.catchDefect((defect) => giveUp(String(defect))),
+        Effect.catchDefect((defect) => giveUp(String(defect), defect)),
         Effect.asVoid
       )
 

@@ -23,7 +23,9 @@ const earning = {
   poll: tagged(`it("polls", () => expect.poll(() => 1, { timeout: 20 }).toBe(2))`),
   until: tagged(`it.live("waits", () => until("it rains", () => false, { within: 20 }))`),
   promise: tagged(`it("waits", () => Effect.runPromise(until("it rains", () => false, { within: 20 })))`),
-  effect: tagged(`it.live("waits", () => Effect.timeout(Effect.never, 20))`)
+  effect: tagged(`it.live("waits", () => Effect.timeout(Effect.never, 20))`),
+  rig: tagged(`import { startRig } from ${JSON.stringify(join(packageRoot, "bench/rig/Rig.ts"))}
+it.live("waits", () => Effect.flatMap(startRig(), (rig) => rig.settled(1, 20)), 120_000)`)
 }
 
 const others = {
