@@ -1,8 +1,8 @@
 /**
  * How every reader of logs narrows its range of blocks.
  *
- * Providers limit the range or the number of logs, and share no error for that. So a reader narrows after any failure,
- * whatever its words. The steps are steep, because free plans allow only ten or five blocks.
+ * Providers limit the range or the number of logs, and share no error for that. So a reader narrows after any failure.
+ * The steps are steep, because free plans allow only ten or five blocks.
  *
  * Example: behind a limit of five blocks, a reader asks for 2,000, 200, 10 and then 5 blocks.
  */

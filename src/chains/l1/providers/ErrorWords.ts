@@ -47,7 +47,7 @@ export const isAboutProvider = (error: ProviderError): boolean => {
   return isTooSoon(error) || [tooFast, spent, plan, unready].some((words) => words.test(error.reason))
 }
 
-/** Whether a provider refuses whatever it is asked at the moment, so that another question would tell nothing. */
+/** Whether a provider refuses every request at the moment, so that another question would tell nothing. */
 export const refusesAll = (error: ProviderError): boolean => {
   const { code, reason, status = code === undefined ? 500 : 400 } = error
   return status >= 500 || status === 401 || status === 429 || isTooSoon(error) || unready.test(reason)
@@ -178,7 +178,7 @@ const noSuchMethod = anyOf(
 /** The codes for a method that is not served: of JSON-RPC, of EIP-1474, and of Besu. */
 const methodCodes = [-32_601, -32_004, -32_604]
 
-/** Whether a provider refuses a method, whatever its parameters. */
+/** Whether a provider refuses a method with any parameters. */
 export const refusesMethod = ({ code = 0, reason }: Pick<ProviderError, "code" | "reason">): boolean => methodCodes.includes(code) || noSuchMethod.test(reason)
 
 /** Whether a client has looked at the bytes of a transaction, and the error is its verdict. */
