@@ -139,7 +139,7 @@ export const make = Effect.fnUntraced(function*(
   const hooks: NodeHooks = {
     connections,
     isPreferred: (peer) => dialer.isBootstrap(peer) || provers.has(peer),
-    onArrival: () => twins.noteArrival(),
+    onArrival: (connection) => twins.noteArrival(connection),
     onLocalPeer: ({ id, multiaddrs }) =>
       dialer.learn({ peer: idOf(id), addresses: multiaddrs.map(String), sequence: 0n }, "local", clock.currentTimeMillisUnsafe())
   }

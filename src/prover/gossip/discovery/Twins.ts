@@ -7,9 +7,10 @@
  *
  * - A stamp. Each process signs its random id and the time, and leaves that with a peer. The peer returns the stamp that
  *   this peer id has left before. If another process signed it after this one had started, a twin runs.
- * - A handshake. The node dials an address and meets its own peer id, although no connection has arrived here.
+ * - A handshake. The node dials an address and meets its own peer id, although no connection to this node was in its
+ *   handshake. Otherwise, the address may lead back here.
  */
-import type { Connection, PrivateKey, Stream } from "@libp2p/interface"
+import type { Connection, MultiaddrConnection, PrivateKey, Stream } from "@libp2p/interface"
 import type { Multiaddr } from "@multiformats/multiaddr"
 import { Clock, Duration, Effect, Result } from "effect"
 import { randomBytes } from "node:crypto"
@@ -54,6 +55,8 @@ export class Twins {
   /** Only a later stamp counts, so that a peer gains nothing by repeating an old one. */
   #newestStamp = 0
   #arrivals = 0
+  /** The incoming connections that are open, with those in their handshake. */
+  #open = 0
   #hasMetTwin = false
 
   constructor(options: Pick<Libp2pGossipOptions, "fetch" | "redial">, ports: TwinPorts) {
@@ -62,17 +65,21 @@ export class Twins {
   }
 
   /** Counts an incoming connection, before its handshake. */
-  noteArrival(): void {
+  noteArrival(connection: MultiaddrConnection): void {
     this.#arrivals++
+    this.#open++
+    connection.addEventListener("close", () => this.#open--, { once: true })
   }
 
   /** Dials an address, and notes if a twin answers. */
   async dial(address: Multiaddr, signal: AbortSignal): Promise<Connection> {
     const arrivals = this.#arrivals
+    // A proxy can open its connection to this node before the dial.
+    const hasHandshake = this.#open > this.#ports.connections().filter(({ direction }) => direction === "inbound").length
     try {
       return await this.#ports.dial(address, signal)
     } catch (error) {
-      this.#hasMetTwin ||= hasOwnId(error) && this.#arrivals === arrivals
+      this.#hasMetTwin ||= hasOwnId(error) && !hasHandshake && this.#arrivals === arrivals
       throw error
     }
   }

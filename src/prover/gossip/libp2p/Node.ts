@@ -3,7 +3,7 @@
  */
 import { gossipsub, type GossipSub, StrictNoSign } from "@libp2p/gossipsub"
 import { identify } from "@libp2p/identify"
-import type { Connection, Libp2p, PeerInfo, PrivateKey } from "@libp2p/interface"
+import type { Connection, Libp2p, MultiaddrConnection, PeerInfo, PrivateKey } from "@libp2p/interface"
 import { mdns } from "@libp2p/mdns"
 import { peerIdFromPrivateKey } from "@libp2p/peer-id"
 import { tcp } from "@libp2p/tcp"
@@ -133,7 +133,7 @@ export interface NodeHooks {
   readonly isPreferred: (peer: PeerId) => boolean
   readonly onLocalPeer: (peer: PeerInfo) => void
   /** Hears of each incoming connection, before its handshake. */
-  readonly onArrival: () => void
+  readonly onArrival: (connection: MultiaddrConnection) => void
 }
 
 /** Reports only the peers that mDNS finds. libp2p's own event also has the addresses that any stranger claims. */
@@ -191,7 +191,7 @@ export const startNode = (
       denyDialPeer: (peer) => reception.scores.refuses(idOf(peer)),
       ...admission,
       denyInboundConnection: (connection) => {
-        onArrival()
+        onArrival(connection)
         return admission.denyInboundConnection!(connection)
       }
     },

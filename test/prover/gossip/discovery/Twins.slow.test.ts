@@ -3,6 +3,8 @@
 import { assert, describe } from "@effect/vitest"
 import { generateKeyPair } from "@libp2p/crypto/keys"
 import { Effect, Exit, Scope, Stream } from "effect"
+import { connect, createServer } from "node:net"
+import { pipeline } from "node:stream"
 import { freePorts } from "../../../../src/platform/net/FreePorts.ts"
 import { activeAlarms, Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { stampProtocol } from "../../../../src/prover/gossip/discovery/Twins.ts"
@@ -24,6 +26,19 @@ const start = Effect.fnUntraced(function*(options) {
 })
 
 const withoutId = (address) => address.replace(/\/p2p\/.*/, "")
+
+/** A proxy that opens each connection to its target before a client asks for it. Returns its count of clients. */
+const startEagerProxy = Effect.fnUntraced(function*(port, target) {
+  const open = () => connect(target, "127.0.0.1").on("error", () => {})
+  let [spare, clients] = [open(), 0]
+  const server = createServer((client) => {
+    clients++
+    pipeline(client, spare, client, () => server.listening && setTimeout(() => spare = open(), 200))
+  })
+  yield* Effect.addFinalizer(() => Effect.sync(() => [server.close(), spare.destroy()]))
+  yield* Effect.andThen(Effect.sleep("200 millis"), Effect.sync(() => server.listen(port, "127.0.0.1")))
+  return () => clients
+})
 
 describe("a copied peer key", () => {
   live("raises an alarm at both nodes if they dial the same peer, and none at that peer", () =>
@@ -57,6 +72,15 @@ describe("a node has no twin", () => {
       const after = yield* start({ identity, listen, bootstrap: [team.address, before.address, ...listen] })
       yield* Effect.sleep("3 seconds")
       assert.deepStrictEqual([before.seen, after.seen], [[], []])
+    }))
+
+  live("if a bootstrap address leads back to it, over a connection that was opened earlier", () =>
+    Effect.gen(function*() {
+      const [own, proxy] = yield* freePorts(2)
+      const node = yield* start({ listen: [`/ip4/127.0.0.1/tcp/${own}`], bootstrap: [`/ip4/127.0.0.1/tcp/${proxy}`] })
+      const clients = yield* startEagerProxy(proxy, own)
+      yield* until("the node has dialled the proxy twice", () => clients() >= 2)
+      assert.isEmpty(node.seen)
     }))
 
   live("if a peer returns a stamp that the node's key has not signed", () =>
