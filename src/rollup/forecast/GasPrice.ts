@@ -1,5 +1,8 @@
 /**
- * Finds the price of L1's gas, and its fork, for a forecast.
+ * Finds the price of L1's gas, and its fork, for a forecast. Without L1, it assumes Amsterdam.
+ *
+ * `lignum simulate` uses the mean of the simulated base fees instead. If it compares several base fees, its forecast is
+ * for the first one.
  */
 import { Effect } from "effect"
 import { assumedFork, type PresentFork, presentFork } from "../../chains/l1/PresentFork.ts"

@@ -1,5 +1,8 @@
 /**
  * Forecasts the share of updates that get a redundant proof, and the workers that those proofs take.
+ *
+ * By default, it assumes that the price leaves provers no profit. A higher price moves the share towards the figure for
+ * free proofs. `lignum simulate` passes its scenario's cost instead. A redundant proof has Osaka's gas costs in both cases.
  */
 import { countOf } from "../../domain/CountText.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
