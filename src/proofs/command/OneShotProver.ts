@@ -40,6 +40,7 @@ const blockOf = ({ proof, statement }: ProvenRange): ProvenBlock => ({ statement
 export const oneShotProver = Effect.fnUntraced(
   function*(settings: CommandSettings): Effect.fn.Return<CommandProver> {
     const { command, keys, maxProofBytes, niceness, system: id } = settings
+    // Strangers choose the proofs, so at most one verification runs for each core.
     const verifying = yield* Semaphore.make(os.availableParallelism())
 
     /** Runs the command for one request. Everything but a documented answer is a fault of this host. */
