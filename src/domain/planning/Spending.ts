@@ -10,8 +10,11 @@
  * block, and accepts no loss on a quarantined block until `lignum jobs retry`.
  *
  * The budget must cover the earlier blocks that no peer has claimed, the merges and the final proofs. Until their
- * prices are known, a merge counts as one block, and a final proof as two. OC-8's limits on exposure stop merges at the
- * same distances as blocks, and let running orders finish.
+ * prices are known, a merge counts as one block, and a final proof as two.
+ *
+ * To limit its exposure, a node stops buying when `blocksPerUpdate + workers` of its block proofs wait behind an
+ * unproven block, or when `2 × maxLeaves + workers` are unsettled for any reason. These limits stop merges at the same
+ * distances as blocks, and let running orders finish.
  */
 import type { Atom, Range } from "./Atom.ts"
 import { besideAssembly, leastCost, likelyCosts, type Prices, type Product, quoteOf, whyNotBuy } from "./Buying.ts"
