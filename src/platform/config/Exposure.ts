@@ -21,7 +21,7 @@ const hasPodsGroup = (realPath: string, { gid }: Stats): boolean => {
   return isInPod() && (folder.mode & inheritsGroup) !== 0 && folder.gid === gid && process.getgroups!().includes(gid)
 }
 
-/** The rights beyond the owner's that expose nothing. */
+/** The rights beyond the owner's that expose nothing. The right of everyone to write is never among them. */
 const harmlessRights = (realPath: string): number => {
   const file = statSync(realPath)
   const isFromRoot = file.uid === 0 && process.geteuid!() !== 0
