@@ -123,7 +123,7 @@ export const SettlingSection = Schema.Struct({
   waits: Schema.Boolean,
   /** When the settler's wait ends at the latest, if that is known. */
   until: Schema.NullOr(Time),
-  /** `race` while any prover may submit, `turn` while only the holder may, `idle` while nothing is provable. */
+  /** `race` while blocks wait, `turn` once turns have begun, `idle` while nothing is provable. */
   phase: Schema.Literals(["idle", "race", "turn"]),
   /** Set until L1 has told the phase. `phase` is `idle` then. */
   isPhaseUnknown: Schema.optionalKey(Schema.Boolean),

@@ -99,7 +99,7 @@ const Parameters = Schema.Struct({
   ),
   designation: field("Whom a turn serves", defaulting(fields.designation, defaultParameters.designation)),
   fallbackBounty: field(
-    "What the reserve pays for an update that ends the turns",
+    "The most that the reserve pays a prover for settling in its turn",
     defaulting(money(fields.fallbackBounty), defaultParameters.fallbackBounty)
   ),
   bonusCap: field("The largest bonus of one block", defaulting(money(fields.bonusCap), defaultParameters.bonusCap)),
