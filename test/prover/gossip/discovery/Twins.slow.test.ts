@@ -33,7 +33,7 @@ const startEagerProxy = Effect.fnUntraced(function*(port, target) {
   let [spare, clients] = [open(), 0]
   const server = createServer((client) => {
     clients++
-    pipeline(client, spare, client, () => server.listening && setTimeout(() => spare = open(), 200))
+    pipeline(client, spare, client, () => setTimeout(() => server.listening && (spare = open()), 200))
   })
   yield* Effect.addFinalizer(() => Effect.sync(() => [server.close(), spare.destroy()]))
   yield* Effect.andThen(Effect.sleep("200 millis"), Effect.sync(() => server.listen(port, "127.0.0.1")))
