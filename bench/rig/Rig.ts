@@ -136,8 +136,10 @@ export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope
     const provers: Array<Prover> = []
     const nodes = new Map<string, RigNode>()
 
-    const giveUp = (what: string, cause?: unknown) =>
-      Effect.die(new Error([what, ...[...nodes.values()].map(lastWarnings)].join("\n"), { cause }))
+    const giveUp = (what: string, cause?: unknown) => {
+      const lines = [what, ...[...nodes.values()].map(lastWarnings)]
+      return Effect.die(new Error(lines.join("\n"), { cause }))
+    }
 
     const until: Rig["until"] = (what, holds, within = "5 minutes") =>
       Waiting.until(what, holds, { every: "250 millis", within }).pipe(
