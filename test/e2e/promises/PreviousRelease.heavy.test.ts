@@ -13,8 +13,8 @@ import { bundledMain } from "../../support/command.ts"
 import { expectSharing } from "../shapes/revisions.ts"
 import { checkoutOf, hasRevision } from "./checkout.ts"
 
-/** 0.8.0. Name each release here once work on the next one begins. */
-const revision = "d24dee84"
+/** 0.9.0. Name each release here once work on the next one begins. */
+const revision = "1464653f"
 
 const Released = Context.Service<string>("Released")
 const config = { settling: { profitableOnly: false } }

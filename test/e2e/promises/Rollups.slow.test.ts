@@ -69,7 +69,9 @@ const expectTrusted = Effect.fnUntraced(function*({ at, l1 }) {
 })
 
 describe("format 3", () => {
-  for (const name of ["sequencer", "validator", "terms", "governed", "cut", "led", "booked", "pending", "allowance"]) {
+  const allowances = ["allowance", "allowance-0.9.0"]
+  const names = ["sequencer", "validator", "terms", "governed", "cut", "led", "booked", "pending", ...allowances]
+  for (const name of names) {
     stored(`the rollup "${name}" passes the check of its deployment`, restoreRollup(3, name, "then"), function*(stage) {
       yield* expectTrusted(stage)
     })
@@ -230,23 +232,25 @@ describe("format 3", () => {
     yield* until("batch 4 is settled", view.present, { holds: ({ tip }) => tip.number === 4, within: "5 minutes" })
   })
 
-  stored("a prover keeps the losses that it has drawn, and settles on", restoreRollup(3, "allowance", "then"), function*(stage) {
-    const { at, chain, folder, setHeight } = stage
-    // At time 0, nothing has refilled.
-    const { charges, read } = yield* openAllowance(() => 0).pipe(
-      Effect.provide([Layer.provideMerge(SqlStore.layer, connectionsTo(at("prover/node.db"))), Layer.mock(Alarms, {})])
-    )
-    const loss = 167_000n * 10n ** 9n
-    expect(charges).toMatchObject([{ number: 1, proof: loss }, { number: 2, proof: loss }])
-    expect(read(10n ** 17n).left).toBe(10n ** 17n - 2n * loss)
+  for (const name of allowances) {
+    stored(`a prover of "${name}" keeps its drawn losses, and settles on`, restoreRollup(3, name, "then"), function*(stage) {
+      const { at, chain, folder, setHeight } = stage
+      // At time 0, nothing has refilled.
+      const { charges, read } = yield* openAllowance(() => 0).pipe(
+        Effect.provide([Layer.provideMerge(SqlStore.layer, connectionsTo(at("prover/node.db"))), Layer.mock(Alarms, {})])
+      )
+      const loss = 167_000n * 10n ** 9n
+      expect(charges).toMatchObject([{ number: 1, proof: loss }, { number: 2, proof: loss }])
+      expect(read(10n ** 17n).left).toBe(10n ** 17n - 2n * loss)
 
-    setHeight(112)
-    yield* Effect.promise(() => chain.setIntervalMining({ interval: 1 }))
-    yield* validating(stage)
-    const { view } = yield* posting(stage)
-    yield* runReleased(packageRoot, folder, impatientNode)
-    yield* until("batch 6 is settled", view.present, { holds: ({ tip }) => tip.number === 6, within: "5 minutes" })
-  })
+      setHeight(112)
+      yield* Effect.promise(() => chain.setIntervalMining({ interval: 1 }))
+      yield* validating(stage)
+      const { view } = yield* posting(stage)
+      yield* runReleased(packageRoot, folder, impatientNode)
+      yield* until("batch 6 is settled", view.present, { holds: ({ tip }) => tip.number === 6, within: "5 minutes" })
+    })
+  }
 
   stored("a rehearsal settles by the team's edited files, and keeps its first run", openStage(), function*(stage) {
     const { at } = stage

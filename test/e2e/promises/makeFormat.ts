@@ -6,6 +6,7 @@
  *     npx node test/e2e/promises/makeFormat.ts 2 a59f82e
  *     npx node test/e2e/promises/makeFormat.ts 3 1622caf2
  *     npx node test/e2e/promises/makeFormat.ts 3/0.8.0 d24dee84
+ *     npx node test/e2e/promises/makeFormat.ts 3/0.9.0 1464653f
  *
  * Run it for each release that has a new format, and before an update of Effect, which owns the cluster's tables.
  * All keys and secrets in the result are a devnet's.

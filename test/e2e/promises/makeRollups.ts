@@ -8,6 +8,7 @@
  *     npx node test/e2e/promises/makeRollups.ts 3 dd3acc85 booked
  *     npx node test/e2e/promises/makeRollups.ts 3 6c81eb69 pending proposed
  *     npx node test/e2e/promises/makeRollups.ts 3 d24dee84 allowance
+ *     npx node test/e2e/promises/makeRollups.ts 3 1464653f allowance-0.9.0
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Exit, Schema, Scope } from "effect"
@@ -276,7 +277,7 @@ const savePending = Effect.fnUntraced(function*(checkout) {
  * A rollup with led runs has raised its price from batch 3 on. A prover of `init` has settled four batches, and has
  * drawn the loss on the first two from its allowance.
  */
-const saveAllowance = Effect.fnUntraced(function*(checkout) {
+const saveAllowance = Effect.fnUntraced(function*(checkout, name) {
   const stage = yield* prepare(checkout)
   const { at, chain, folder, l1, ledger, lignum, setHeight } = stage
   const market = { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ledRuns: true, fork: "Amsterdam" }
@@ -298,7 +299,7 @@ const saveAllowance = Effect.fnUntraced(function*(checkout) {
   })
   yield* Effect.promise(() => chain.setIntervalMining({ interval: 1 }))
   yield* validating(stage, { market }, work)
-  yield* saveRollup(format, "allowance", stage)
+  yield* saveRollup(format, name, stage)
 })
 
 /** An upgrade with a mock verifier waits for the validator's review. */
@@ -334,12 +335,14 @@ const folders = {
   booked: saveBooked,
   pending: savePending,
   proposed: saveProposed,
-  allowance: saveAllowance
+  allowance: saveAllowance,
+  "allowance-0.9.0": saveAllowance
 }
 
 runMain(
   Effect.gen(function*() {
     const checkout = yield* checkoutOf(revision, "locked")
-    for (const name of names.length > 0 ? names : Object.keys(folders)) yield* Effect.scoped(folders[name](checkout))
+    const wanted = names.length > 0 ? names : Object.keys(folders)
+    for (const name of wanted) yield* Effect.scoped(folders[name](checkout, name))
   }).pipe(Effect.provide(NodeServices.layer))
 )
