@@ -33,6 +33,8 @@ export const RollupConfig = Schema.Struct({
   blockTime: FiniteDuration,
   /** Blocks between checkpoints. */
   checkpointInterval: natural,
+  /** A node books runs only if it proves a usual block within this time (OC-7). */
+  leaderProofTime: Schema.optionalKey(PositiveDuration),
   /** L1 gas of settlement, for quotes (FM-5). */
   settlementGas: Schema.Struct({ update: amount, block: amount, checkpoint: amount, blocksPerUpdate: natural, blocksPerCheckpoint: natural })
 })

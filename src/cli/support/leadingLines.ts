@@ -4,14 +4,23 @@
 import type { Unit } from "../../domain/BatchWords.ts"
 import { countOf } from "../../domain/CountText.ts"
 import type { Address } from "../../domain/Hash.ts"
+import type { TooSlow } from "../../domain/planning/LeaderPace.ts"
 import type { Leading } from "../../domain/settling/Leading.ts"
+import { spanText } from "../../domain/SpanText.ts"
 import { dim, section, yellow } from "../../platform/monitor/Terminal.ts"
 import { moment } from "./output.ts"
 
 const shownMisses = 3
 
-const ownLine = ({ own, restsUntil }: Leading, { one }: Unit): string => {
+const paceLine = ({ bound, pace }: TooSlow, one: string): string => {
+  if (pace === null) return dim(`this node books once it has proven a ${one} within ${spanText(bound)}`)
+  const times = `it needs ${spanText(pace)} for a ${one}, and a leader may need ${spanText(bound)}`
+  return yellow(`this node does not book: ${times}. It needs faster workers, not more of them`)
+}
+
+const ownLine = ({ own, restsUntil, tooSlow }: Leading, { one }: Unit): string => {
   if (own !== null) return `this node has booked the run up to ${one} ${own.lastBlock}`
+  if (tooSlow !== undefined) return paceLine(tooSlow, one)
   if (restsUntil === null) return dim("this node has no booking")
   return yellow(`this node rests after its missed runs, and books again at ${moment(restsUntil)} UTC, or after \`lignum jobs retry --all\``)
 }

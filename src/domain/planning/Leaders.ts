@@ -15,8 +15,7 @@
  * deputy B proves it, and 15 more. A's update pays B for none. B leaves A's later runs alone until block 3,072, where the term ends.
  *
  * A restart forgives too. No leader is blamed for an update after the deputy's time, because any account may have sent
- * it. A node counts that time from the run's first block, and L1 from its checkpoint. With rare checkpoints, a late
- * leader can therefore escape blame.
+ * it. That time counts from the checkpoint, as on L1. From the run's first block, it would end before a long run does.
  *
  * A node leaves each block of a shunned leader alone for the whole lead. In other runs, it waits a quarter of the lead
  * before it uses a proof of that leader, or of any account without a bond.
@@ -48,6 +47,12 @@ export interface Offer extends LedWork {
 export interface Help {
   readonly proofs: number
   readonly paid: number
+}
+
+/** An update, by its first block. */
+export interface LedUpdate extends Pick<LedWork, "number" | "seenAt"> {
+  /** When L1 registered that block's checkpoint. Undefined if the node has not seen it wait. */
+  readonly checkpointAt?: number | undefined
 }
 
 /** In parts of the lead: each call, and the longest time for which a node does without a proof that it needs. */
@@ -130,7 +135,7 @@ export class Leaders {
     return prover === deputy && leader !== this.#me ? this.#refusesUntil(work) : -Infinity
   }
 
-  /** The end of the lead. Others may then send the update. */
+  /** The end of the lead, if it began with a block. Helpers wait no longer, or a long run's work would pile up. */
   endsAt({ seenAt }: Pick<LedWork, "seenAt">): number {
     return seenAt + this.#leadTime
   }
@@ -157,20 +162,22 @@ export class Leaders {
     return isOutsider ? this.opensToAllAt(offer) : this.opensAt(offer)
   }
 
-  /** Judges the leader of an update that begins with a block. */
-  judge({ number, seenAt }: Pick<LedWork, "number" | "seenAt">, { paid, proofs }: Help, now: number): void {
+  /** Judges the leader of an update. */
+  judge({ number, seenAt, checkpointAt = seenAt }: LedUpdate, { paid, proofs }: Help, now: number): void {
     const leader = this.of(number) ?? this.#me
     if (leader === this.#me || proofs === 0) return
     if (number > this.#term.lastBlock) this.#term = { lastBlock: this.#termEnd(number), help: new Map() }
     const { help } = this.#term
-    const isDeputy = this.deputyOf(number) === this.#me
+    const deputy = this.deputyOf(number)
+    const isDeputy = deputy === this.#me
+    const leadEnd = checkpointAt + this.#leadTime
     // Once the run is open, any account may have sent the update, even to frame the leader.
-    const isOpen = now >= this.endsAt({ seenAt }) + (isDeputy ? this.#deputyTime : 0)
-    const neededHelp = isOpen ? 2 * paid > proofs : now >= this.endsAt({ seenAt }) && paid >= proofs
+    const isOpen = now >= leadEnd + (isDeputy ? this.#deputyTime : 0)
+    const neededHelp = isOpen ? 2 * paid > proofs : now >= leadEnd && paid >= proofs
     // Users would wait for each run of such a leader.
     if (neededHelp) help.delete(leader)
-    // Only the deputy's proofs have a claim. A rival could outrun any others, and so frame a slow leader.
-    if (neededHelp || isOpen || !(isDeputy || this.rules.rotates)) return
+    // Beside a deputy, only its proofs have a claim. A rival could outrun any others, and so frame a slow leader.
+    if (neededHelp || isOpen || !(isDeputy || deputy === undefined)) return
     const before = help.get(leader) ?? noHelp
     help.set(leader, { paid: before.paid + paid, proofs: before.proofs + proofs })
   }

@@ -12,6 +12,7 @@ import type { UpdateRule } from "./Filling.ts"
 import type { HintRules } from "./Hint.ts"
 import type { LossAllowance } from "./LossAllowance.ts"
 import type { Stopped } from "./Planner.ts"
+import type { PaceRecord } from "./LeaderPace.ts"
 import type { Member } from "./Rendezvous.ts"
 import type { WorkPolicy } from "./ReservationPrice.ts"
 import type { SharingSettings } from "./Sharing.ts"
@@ -47,6 +48,10 @@ export interface LedgerPlannerSettings {
   readonly unblocksAtLoss?: boolean | undefined
   /** The most blocks from an update's last block to its checkpoint (ST-2). Default: any number. */
   readonly maxHeaders?: number | undefined
+  /** The longest time for a usual block with which the node books runs, in milliseconds (OC-7). Default: any. */
+  readonly leaderProofTime?: number | undefined
+  /** What the node's previous planner has measured. */
+  readonly paceRecord?: PaceRecord | undefined
 }
 
 /** The data of a block that planning needs. */

@@ -51,6 +51,15 @@ export interface PlannerSettings {
   readonly slackOf?: (number: number, now: number) => number
   /** Whether the node pays for each proof that it begins (OC-8). */
   readonly buys?: boolean | undefined
+  readonly timing?: Timing
+}
+
+/** How a node times itself although no work is left to it (OC-7). */
+export interface Timing {
+  /** The block to prove now beside its holder, if a trial is due. */
+  readonly take: (now: number) => { readonly number: number; readonly holder: Address } | undefined
+  /** The milliseconds for which a trial goes on at least. */
+  readonly leastTime: (now: number) => number
 }
 
 /** An atom that this node works on. */
@@ -166,7 +175,11 @@ export class Planner<P extends Piece> {
 
   /** How long this node's proofs usually take. Undefined before its first one. */
   get usualTime(): number | undefined {
-    return this.#peers.paces.of(this.#settings.me.prover).shown
+    return this.usualTimeOf(this.#settings.me.prover)
+  }
+
+  usualTimeOf(prover: Address): number | undefined {
+    return this.#peers.paces.of(prover).shown
   }
 
   /** The blocks that all other provers can prove in a millisecond. */
@@ -342,10 +355,18 @@ export class Planner<P extends Piece> {
         start.push({ atom, since: now, reason })
         if (start.length === available) break
       }
+      if (start.length + this.running.length === 0) start.push(...this.#timingTrial(now))
       for (const running of start) this.#running.set(atomKey(running.atom), running)
       this.#left.decided()
     }
     return { start, stop }
+  }
+
+  #timingTrial(now: number): ReadonlyArray<RunningAtom<P>> {
+    const block = this.#settings.timing?.take(now)
+    if (block === undefined) return []
+    const reason = { _tag: "Overdue", holder: block.holder, isTrial: true } as const
+    return [{ atom: blockAtom(block.number), since: now, reason }]
   }
 
   /** Explains the decisions about the next atoms, including the running ones. */
@@ -387,7 +408,8 @@ export class Planner<P extends Piece> {
     if (!measures || atom.from < this.forest.tip) return "superseded"
     if (this.usualTime === undefined) return undefined
     const soonest = Math.min(...this.#members.map(({ prover }) => this.#claims.expected(atom, prover)))
-    return now - since > nearEqual * soonest ? "superseded" : undefined
+    const longest = Math.max(nearEqual * soonest, this.#settings.timing?.leastTime(now) ?? 0)
+    return now - since > longest ? "superseded" : undefined
   }
 
   /** Whether this node has overtaken a near equal, and is late itself. Then the block is hard, and the peer is far ahead. */

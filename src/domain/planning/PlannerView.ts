@@ -7,6 +7,7 @@ import { BlockRef } from "../Block.ts"
 import { Address } from "../Hash.ts"
 import { Proof } from "../Proof.ts"
 import { Idle } from "./Idle.ts"
+import { TooSlow } from "./LeaderPace.ts"
 import { LossAllowance } from "./LossAllowance.ts"
 import { Reason, StrategyName } from "./Strategy.ts"
 import { WorkShare } from "./WorkShare.ts"
@@ -35,6 +36,8 @@ export class PlannerView extends Schema.Class<PlannerView>("lignum/PlannerView")
   capacity: Schema.optionalKey(Schema.Int),
   /** This node's part of the work. Absent until some blocks are proven. */
   share: Schema.optionalKey(WorkShare),
+  /** Set while this node is too slow to lead runs, or has not timed itself yet (OC-7). */
+  tooSlow: Schema.optionalKey(TooSlow),
   /** The provers that share the work, including this node, with their assumed number of concurrent proofs. */
   provers: Schema.Array(Schema.Struct({ prover: Address, capacity: Schema.Int })),
   /** What other provers say that they are proving. */

@@ -51,6 +51,8 @@ interface SharedBlock extends WaitingBlock {
   readonly provers: Set<Address>
   /** When the first of those proofs came. */
   provenAt?: number
+  /** Whether this node has proven it only to time itself. */
+  isTrial?: boolean
 }
 
 /** Returns when L1 has a block as late, if a checkpoint has reached it (RW-6). */
@@ -159,23 +161,42 @@ export class Sharing {
     this.assignees.truncate(-1)
   }
 
-  /** Judges an update, and forgets its blocks. So the same update counts only once. */
-  hearPayments(payments: LeafPayments, now: number): void {
+  /** The newest block with which this node can time itself and hold no one up, and the prover that has it. */
+  takeForTrial(head: number): { readonly number: number; readonly holder: Address } | undefined {
+    for (let block = this.#blocks.get(head); block !== undefined; block = this.#blocks.get(block.number - 1)) {
+      const { number, provers } = block
+      const leader = this.leaders?.of(number)
+      const [holder = leader && this.leaders?.shuns(leader, number) ? leader : undefined] = provers
+      if (holder === undefined || provers.has(this.#me)) continue
+      block.isTrial = true
+      return { number, holder }
+    }
+    return undefined
+  }
+
+  /**
+   * Judges an update, and forgets its blocks. So the same update counts only once.
+   *
+   * @param checkpointAt when L1 registered the checkpoint of its first block, if that is known
+   */
+  hearPayments(payments: LeafPayments, now: number, checkpointAt?: number): void {
     const blocks = this.#blocksUpTo(payments.to).filter(({ number }) => number > payments.from)
-    this.#judge(blocks, payments, now)
+    this.#judge(blocks, payments, now, checkpointAt)
     this.assignees.settle(blocks, now)
     this.forget(payments.to)
   }
 
-  #judge(blocks: ReadonlyArray<SharedBlock>, { ownLeaves, provers }: LeafPayments, now: number): void {
+  #judge(blocks: ReadonlyArray<SharedBlock>, payments: LeafPayments, now: number, checkpointAt?: number): void {
+    const { ownLeaves, provers } = payments
     // An update that paid no prover does not show whose proofs it had.
     if (!this.#settings.standsBack || blocks[0] === undefined || provers.length === 0) return
     // An empty fund pays no prover for blocks without fees. So these count only in an update without any fees.
     const withFees = blocks.filter(({ hasFees }) => hasFees)
     const withPot = withFees.length === 0 && this.#settings.paysEmptyBlocks ? blocks : withFees
-    const proofs = withPot.filter((block) => block.provers.has(this.#me) && !this.substitutes(block.number)).length
+    const own = withPot.filter((block) => block.provers.has(this.#me) && !block.isTrial)
+    const proofs = own.filter(({ number }) => !this.substitutes(number)).length
     const paid = ownLeaves ?? (provers.includes(this.#me) ? blocks.length : 0)
-    if (this.leaders !== undefined) return this.leaders.judge(blocks[0], { proofs, paid }, now)
+    if (this.leaders !== undefined) return this.leaders.judge({ ...blocks[0], checkpointAt }, { proofs, paid }, now)
     const shared = withPot.filter((block) => provers.some((paid) => paid !== this.#me && block.provers.has(paid)))
     this.#standing = afterUpdate(this.#standing, {
       proofs,

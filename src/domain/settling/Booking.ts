@@ -11,12 +11,15 @@
  *
  * A run whose checkpoint was as old as `idleFallback` is no miss, because it was an open race. An upgrade of the
  * contracts ends a rest, and so does a start without the events of the misses.
+ *
+ * A node that is too slow to lead does not book at all: see `planning/LeaderPace.ts`.
  */
 import { Schema } from "effect"
 import { type Booking, bookingBy } from "../contracts/Bookings.ts"
 import type { Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
 import { Address } from "../Hash.ts"
+import type { TooSlow } from "../planning/LeaderPace.ts"
 
 /** A prover whose last run was settled by another account. */
 export const Miss = Schema.Struct({
@@ -70,6 +73,7 @@ export interface BookingFacts extends Rota {
   readonly idleFallback: number
   /** When the operator last ended the pauses, in milliseconds since 1970. */
   readonly retriedAt?: number
+  readonly tooSlow?: TooSlow | undefined
 }
 
 /** The node's last miss, unless the operator has reported a repair since. */
@@ -79,6 +83,7 @@ export const unrepairedMiss = ({ me, misses, retriedAt = -1 }: BookingFacts): Mi
 export const wantsBooking = ({ leadTime, rotates }: MarketRules, facts: BookingFacts): boolean => {
   const { assignment, bookings, idleFallback, me, now } = facts
   if (!leadTime || rotates || !assignment.order.includes(me) || bookingBy(bookings, me) !== undefined) return false
+  if (facts.tooSlow !== undefined) return false
   const miss = unrepairedMiss(facts)
   return miss === undefined || now >= restsUntil(miss, leadTime, idleFallback)
 }

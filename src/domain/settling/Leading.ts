@@ -6,6 +6,7 @@ import { Booking, bookingBy, endOfRun } from "../contracts/Bookings.ts"
 import { leadersOf, type Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
 import type { Address } from "../Hash.ts"
+import { TooSlow } from "../planning/LeaderPace.ts"
 import { type BookingFacts, Miss, restsUntil, unrepairedMiss } from "./Booking.ts"
 
 /** Times are L1's, in milliseconds since 1970. */
@@ -21,6 +22,8 @@ export const Leading = Schema.Struct({
   own: Schema.NullOr(Booking),
   /** The time until which this prover does not book, because it has missed its last runs. */
   restsUntil: Schema.NullOr(Schema.Finite),
+  /** Set while this prover does not book because of its pace. */
+  tooSlow: Schema.optionalKey(TooSlow),
   /** The registered provers that have missed their last run, as far as this node has seen. The newest comes last. */
   missed: Schema.Array(MissedRun)
 }).annotate({ identifier: "Leading" })
@@ -42,7 +45,7 @@ export const nextLed = (rules: MarketRules, rota: Rota, tip: number): Booking | 
 
 /** Undefined in an open race. */
 export const leadingOf = (rules: MarketRules, facts: BookingFacts, tip: number): Leading | undefined => {
-  const { assignment, bookings, me, misses, now } = facts
+  const { assignment, bookings, me, misses, now, tooSlow } = facts
   if (!rules.leadTime) return undefined
   const isRegistered = (prover: Address): boolean => assignment.order.includes(prover)
   const missed = misses.filter(({ prover }) => isRegistered(prover))
@@ -54,6 +57,7 @@ export const leadingOf = (rules: MarketRules, facts: BookingFacts, tip: number):
     rotates: rules.rotates === true,
     own: own ?? null,
     restsUntil: restEnd > now ? milliseconds(restEnd) : null,
+    ...tooSlow && isRegistered(me) && own === undefined && { tooSlow },
     missed: missed.map(missedRunOf)
   }
 }

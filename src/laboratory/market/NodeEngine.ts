@@ -81,6 +81,7 @@ const settingsOf = (
   const lasting = (work: number) => Duration.millis(Math.round(1_000 * work / speed))
   const flagging = flagPolicy(0)
   const sharing = sharingOf(market.rollup.parameters, group.standsBack)
+  const bound = player.ignoresBound ? undefined : market.rollup.leaderProofTime
   const eager = sharing.ledRuns && { ...sharing.ledRuns, leadTime: 0 }
   return {
     proofs: {
@@ -103,6 +104,7 @@ const settingsOf = (
       reservationPrice: Effect.sync(() => ProverPrice.make(reservationPrice(now()))),
       unblocksAtLoss: group.unblocksAtLoss,
       lossAllowance: () => group.lossAllowance(now()),
+      leaderProofTime: bound && Duration.toMillis(bound),
       // A player that takes no proofs leaves no block to a leader.
       sharing: player.isAlone && !player.takesProofs ? { ...sharing, ledRuns: eager } : sharing
     },

@@ -36,6 +36,10 @@ export interface Player {
   readonly drags?: boolean
   /** It proves its runs in secret, and settles them when its lead ends by the clocks of its helpers. */
   readonly baits?: boolean
+  /** It settles the first part of its run at once, and the rest when the fund refunds any size in full again. */
+  readonly splits?: boolean
+  /** It books however slow it is. */
+  readonly ignoresBound?: boolean
   /** Its further accounts never work, and book only when its first account would be their deputy. */
   readonly hasDecoys?: boolean
   readonly provesNothing?: boolean
@@ -61,7 +65,7 @@ export interface Player {
 const hour = 3_600
 
 /** What any changed node does that wants the runs of others. */
-const pushes = { settling: { headStart: Duration.zero }, neverRests: true, assemblesAhead: true }
+const pushes = { settling: { headStart: Duration.zero }, neverRests: true, assemblesAhead: true, ignoresBound: true }
 
 const all = {
   "honest": {},
@@ -81,6 +85,9 @@ const all = {
   "settles-late": { ...pushes, takes: "all", settlesLate: true },
   "drags": { ...pushes, drags: true },
   "baits": { ...pushes, replacesOneIn: 1, baits: true },
+  "baits-late": { ...pushes, replacesOneIn: 1, baits: true, settlesLate: true },
+  "splits": { ...pushes, splits: true, settling: { headStart: Duration.zero, patience: Duration.zero } },
+  "ignores-bound": { ignoresBound: true },
   "picks-deputy": { ...pushes, registrations: 2, hasDecoys: true },
   "only-settles": { ...pushes, provesNothing: true },
   "only-books": { neverRests: true, provesNothing: true, settlesNothing: true },
@@ -122,6 +129,9 @@ export const behaviours: Readonly<Record<PlayerName, string>> = {
   "settles-late": "proves every block at once, and settles as late as it may",
   "drags": "prolongs its lead with a partial update, to settle the next run as its deputy",
   "baits": "proves its runs in secret, so that helpers work in vain, and settles late, hoping not to be blamed",
+  "baits-late": "plays `baits`, and settles as late as it may",
+  "splits": "settles each of its runs in two updates, to collect a second refund",
+  "ignores-bound": "books runs even if it is slower than `market.leaderProofTime` allows",
   "picks-deputy": "has a second bond, which never works, and books only when the first would be its deputy",
   "only-settles": "books runs and settles them, but proves nothing",
   "only-books": "books runs, but neither proves nor settles",

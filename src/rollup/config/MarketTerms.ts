@@ -26,6 +26,9 @@ const Amount = AmountWithUnit.check(Schema.makeFilter((wei: bigint) => wei < 1n 
 const WithinDay = FiniteDuration.check(
   Schema.makeFilter((time: Duration.Duration) => Duration.toDays(time) <= 1 || "at most a day")
 )
+const Wait = WithinDay.check(
+  Schema.makeFilter((time: Duration.Duration) => Duration.toSeconds(time) >= 1 || "at least a second")
+)
 
 export const MarketSection = Schema.Struct({
   highestBaseFee: field(
@@ -74,9 +77,12 @@ export const MarketSection = Schema.Struct({
   ),
   leadTime: field(
     "With `ledRuns`, how long only the leader may settle its run. Default: 1.5 times the provers' patience",
-    Schema.optionalKey(WithinDay.check(
-      Schema.makeFilter((time: Duration.Duration) => Duration.toSeconds(time) >= 1 || "at least a second")
-    ))
+    Schema.optionalKey(Wait)
+  ),
+  leaderProofTime: field(
+    "With `ledRuns`, a node books runs only if it proves a usual block within this time, or nearly as fast as " +
+      "the fastest prover. `configure` writes it. Default: a node books at any speed",
+    Schema.optionalKey(Wait)
   ),
   signalIdle: field(
     "How long blocks must wait before price votes count. For led runs, `configure` writes a longer time. Default: the patience plus 2 minutes, or `leadTime` plus 4 minutes, and at least 10 minutes",

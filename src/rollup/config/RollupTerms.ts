@@ -53,6 +53,7 @@ export const rollupConfigOf = (terms: RollupTerms, system: ProofSystemId): Rollu
     blockGas,
     blockTime,
     checkpointInterval,
+    ...terms.market && Struct.pick(terms.market, ["leaderProofTime"]),
     settlementGas: {
       ...settlementGasOf(system, { blocksPerUpdate, blocksPerCheckpoint: checkpointInterval }),
       update,

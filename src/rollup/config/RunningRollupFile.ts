@@ -23,7 +23,7 @@ const onL1 = [
 ]
 
 /** Other programs get these from `join.json`, once `lignum deploy` has written it. */
-const forOthers = ["ledger", "bootstrap", "reserve"]
+const forOthers = ["ledger", "bootstrap", "reserve", "market.leaderProofTime"]
 
 const WithLedger = Schema.Struct({ ledger: Schema.optionalKey(Schema.Struct({ url: HttpUrls })) })
 

@@ -371,6 +371,117 @@ describe("OC-6: led runs", () => {
     ["may not have sent the update, because the run was open", 0, lead + 3 * minute, []]
   ])("the node judges a leader that %s", (_, paid, now, shunned) => expect(helped(paid, now).shunned).toEqual(shunned))
 
+  it.each([[lead, [bob]], [lead + 3 * minute, []]])("in a long run, blame counts from the checkpoint: %i ms after it", (waited, shunned) => {
+    const planner = led([bob, me])
+    for (let from = 0; from < 8; from++) planner.add(by(from, me), minute, true)
+    planner.register([{ number: 8, registeredAt: 80n * 60n }])
+    planner.register([])
+    settle(planner, 8, 80 * minute + waited, { provers: [bob], ownLeaves: 0 })
+    expect(planner.shunned).toEqual(shunned)
+  })
+
+  it("a pause's early checkpoint frames no leader", () => {
+    const planner = led([bob, me])
+    for (let from = 0; from < 8; from++) planner.add(by(from, me), minute, true)
+    planner.register([{ number: 2, registeredAt: 60n }, { number: 8, registeredAt: 30n * 60n }])
+    planner.register([])
+    settle(planner, 8, 31 * minute, { provers: [stranger], ownLeaves: 0 })
+    expect(planner.shunned).toEqual([])
+  })
+
+  it("without a deputy, every helper judges the leader", () => {
+    const planner = led([bob])
+    for (let from = 0; from < 8; from++) planner.add(by(from, me), 2 * minute, true)
+    settle(planner, 8, 3 * minute, { provers: [bob], ownLeaves: 0 })
+    expect(planner.shunned).toEqual([bob])
+  })
+
+  describe("OC-7: the node's pace", () => {
+    const [hour, bound] = [60 * minute, 2 * minute]
+
+    /** Bob leads every run, and has proven the first one. With `bobNeeds`, this node has timed one of his proofs. */
+    const beside = ({ bobNeeds, ...more } = {}) => {
+      const planner = led([], { leaderProofTime: bound, maxLeaves: 64, ...more }, 64)
+      planner.assign(noAssignment, 0, { assignment: { order: [bob, me], among: 2 }, bookings: [{ leader: bob, deputy: null, lastBlock: 64 }] })
+      grow(planner, 32)
+      claims(planner, bob, 64, 0)
+      if (bobNeeds !== undefined) claims(planner, bob, 1, 1)
+      for (let from = 0; from < 32; from++) planner.add(by(from, bob), 1 + (bobNeeds ?? 0))
+      return planner
+    }
+
+    /** Lets a trial begin at `now`, and returns when it ends: with a proof, unless the planner stops it. */
+    const tries = (planner, now, needs) => {
+      const [{ atom }] = planner.decide(now, termsAt(0n)).start
+      if (planner.decide(now + needs, termsAt(0n)).stop.length === 0) planner.add(by(atom.from, me), now + needs, true)
+      planner.ended(atom)
+      return now + needs
+    }
+
+    it.each([
+      ["within the bound", bound, 10_000, undefined],
+      ["beyond the bound", bound + 1, 10_000, { pace: bound + 1, bound }],
+      ["beyond the bound, but a near equal of the fastest rival", 150_000, 100_000, undefined],
+      ["beyond the bound, beside a leader that shows no work", 10 * minute, undefined, undefined]
+    ])("a node that has no work times itself %s", (_, needs, bobNeeds, verdict) => {
+      const planner = beside({ bobNeeds })
+      expect(planner.look(0).view.tooSlow).toEqual({ pace: null, bound })
+      const now = tries(planner, 10 * minute, needs)
+      expect(planner.look(now).view.tooSlow).toEqual(verdict)
+      expect(starts(planner, now + 11 * minute)).toEqual([])
+    })
+
+    it("a slow node that has just started does not take itself for the fastest", () => {
+      const planner = beside()
+      expect(planner.tooSlow(tries(planner, 1_000, 3 * minute))).toEqual({ pace: 3 * minute, bound })
+    })
+
+    it("a few costly blocks keep a node out for less than an hour, although its rival is much faster", () => {
+      const planner = beside({ bobNeeds: 10_000 })
+      let now = tries(planner, minute, 10 * minute)
+      for (let i = 0; i < 3; i++) now = tries(planner, now + 12 * minute, 10 * minute)
+      expect(planner.tooSlow(now)).toBeDefined()
+      const costlyUntil = now
+      while (planner.tooSlow(now) !== undefined) now = tries(planner, now + 12 * minute, 100_000)
+      expect(now - costlyUntil).toBeLessThan(hour)
+    })
+
+    it("a node that was fast enough stays so for a week of costly blocks, also across a restart", () => {
+      const first = beside({ bobNeeds: 10_000 })
+      tries(first, minute, minute)
+      const planner = beside({ bobNeeds: 10_000, paceRecord: first.paceRecord })
+      expect([planner.tooSlow(hour), starts(planner, hour)]).toEqual([undefined, []])
+      grow(planner, 33, hour)
+      const now = tries(planner, hour + 2 * minute, 10 * minute)
+      expect([planner.tooSlow(now), planner.tooSlow(8 * 24 * hour)]).toEqual([undefined, { pace: 10 * minute, bound }])
+    })
+
+    it("a slow node stays out after a restart, when it has timed no rival yet", () => {
+      const first = beside({ bobNeeds: 10_000 })
+      const now = tries(first, minute, 10 * minute)
+      expect(beside({ paceRecord: first.paceRecord }).tooSlow(now)).toEqual({ pace: 10 * minute, bound })
+    })
+
+    it("a leader is not blamed for the proofs with which a node has timed itself", () => {
+      const planner = beside({ bobNeeds: 10_000 })
+      let now = 0
+      for (let i = 0; i < 12; i++) {
+        const [{ atom }] = planner.decide(now += 13 * minute, termsAt(0n)).start
+        planner.add(by(atom.from, me), now += 3 * minute, true)
+        planner.ended(atom)
+      }
+      planner.register([{ number: 32, registeredAt: BigInt(now / 1_000) }])
+      planner.register([])
+      settle(planner, 32, now, { provers: [bob], ownLeaves: 0 })
+      expect(planner.shunned).toEqual([])
+    })
+
+    it.each([[{ leaderProofTime: undefined }], [{ buys: true }]])("a node makes no trial, and may book, with %o", (settings) => {
+      const planner = beside(settings)
+      expect([starts(planner, hour), planner.tooSlow(hour)]).toEqual([[], undefined])
+    })
+  })
+
   it("only the deputy judges a leader, because a rival can outrun the other helpers", () => {
     const planner = led([bob, carol, me])
     for (let from = 0; from < 8; from++) planner.add(by(from, me), 2 * minute, true)

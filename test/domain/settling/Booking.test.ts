@@ -13,6 +13,7 @@ const usual = { me, now: 1_000n, idleFallback: 900, assignment: { order: [bob, m
 it.each([
   ["is registered", {}, true],
   ["has missed one run", { misses: missed(1) }, true],
+  ["is too slow to lead", { tooSlow: { pace: 3_000, bound: 2_000 } }, false],
   ["holds a booking", { bookings: [booked(me, 16)] }, false],
   ["is not registered", { assignment: { order: [bob], among: 1 } }, false]
 ])("OC-7: whether a node books that %s", (_, facts, books) => expect(wantsBooking(rules, { ...usual, ...facts })).toBe(books))

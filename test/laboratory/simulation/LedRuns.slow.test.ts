@@ -1,12 +1,13 @@
 /** Whole nodes in a rollup with led runs. */
 import { assert, describe, expect } from "@effect/vitest"
-import { Duration, Effect, Layer, Ref, Result } from "effect"
+import { Context, Duration, Effect, Layer, Option, Ref, Result, Stream } from "effect"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { step } from "../../../src/domain/contracts/Settlement.ts"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { layerNetwork, MemoryNetwork } from "../../../src/laboratory/MemoryGossip.ts"
 import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
+import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
 import { accounts, alarmsOf, begunBy, domain, paidBlocks, proofs, settledTo, startSharing, tip } from "./sharingNodes.ts"
 import { pass, virtual } from "./virtual.ts"
 import { activityOf, deedsOf, minute, said, until, worldOf } from "./world.ts"
@@ -46,6 +47,38 @@ const upgradeTo = (rules) =>
       return Result.getOrThrow(step({ ...state, office: { ...state.office, named } }, { _tag: "InstallSuccessor", sender: accounts[2], at }))
     })
   )
+
+describe("OC-7: a node books only if it can lead", () => {
+  const startAt = (i, seconds) => {
+    const own = { ...merging.proofs, blockTime: () => Duration.seconds(seconds()) }
+    return startSharing(i, { blocksPerUpdate: 6 }, { proofs: own, planning: { leaderProofTime: 6_000 } })
+  }
+  const verdictOf = ({ roles }) => {
+    return Effect.map(Stream.runHead(Context.get(roles, Settler).changes()), (status) => Option.getOrThrow(status).leading.tooSlow)
+  }
+
+  virtual("a slow node stays out across a restart, says why, and books once it is faster", () =>
+    Effect.gen(function*() {
+      let seconds = 20
+      const fast = yield* startAt(0, () => 2)
+      const slow = yield* startAt(1, () => seconds)
+      yield* settledTo(12)
+      expect([yield* line, yield* bookingsBy(slow), yield* verdictOf(fast)]).toEqual([[0], [], undefined])
+      yield* Effect.andThen(slow.stop, slow.start)
+      yield* pass(40)
+      expect(Math.round((yield* verdictOf(slow)).pace / 10_000)).toBe(2)
+      seconds = 4
+      yield* pass(13 * minute)
+      expect([(yield* line).toSorted(), yield* alarmsOf(slow)]).toEqual([[0, 1], []])
+    }).pipe(inWorld({ run: 6, length: 40, blockTime: 30 })))
+
+  virtual("if no prover is fast enough, the fastest ones book", () =>
+    Effect.gen(function*() {
+      yield* Effect.forEach([12, 14, 50], (seconds, i) => startAt(i, () => seconds))
+      yield* settledTo(30)
+      expect((yield* line).toSorted()).toEqual([0, 1])
+    }).pipe(inWorld({ run: 6, length: 30, provers: 3, blockTime: 30 })))
+})
 
 describe("ST-12, OC-6: leaders and their helpers", () => {
   virtual("each leader proves, merges and settles its runs, across a restart, and no block is proven twice", () =>

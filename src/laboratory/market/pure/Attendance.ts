@@ -1,11 +1,12 @@
 /**
  * Registrations, departures and bookings in the pure engine. The node's own `wantsBooking` decides who books.
  */
-import { Result } from "effect"
+import { Duration, Result } from "effect"
 import { book } from "../../../domain/contracts/LedRuns.ts"
 import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
+import { isFastEnough } from "../../../domain/planning/LeaderPace.ts"
 import { wantsBooking } from "../../../domain/settling/Booking.ts"
 import { modelGas } from "../../ModelTransaction.ts"
 import type { Books } from "../Books.ts"
@@ -13,16 +14,27 @@ import { inStartOrder, type Market } from "../Market.ts"
 import { type Chain, slot } from "./Chain.ts"
 import type { Prover } from "./Prover.ts"
 
+/** This stands in for the nodes' trials: each knows its pace from the start, and that of all that share proofs. */
+const mayLead = ({ demand, groups, provingTime, rollup }: Market, { group }: Prover, second: number): boolean => {
+  if (rollup.leaderProofTime === undefined || group.player.ignoresBound) return true
+  const usual = 1_000 * provingTime(0, demand(0, rollup.price.floor))
+  const rivals = groups.filter(({ isAway, player }) => !isAway(second) && !player.isAlone && !player.provesNothing)
+  const paces = rivals.map(({ speed }) => usual / speed)
+  return isFastEnough(usual / group.speed, Duration.toMillis(rollup.leaderProofTime), paces)
+}
+
 export class Attendance {
   readonly #visitors: ReadonlyArray<Prover>
   /** Empty unless runs are led. */
   readonly #bookers: ReadonlyArray<Prover>
+  readonly #market: Market
   readonly #chain: Chain
   readonly #books: Books
 
   constructor(provers: ReadonlyArray<Prover>, market: Market, chain: Chain, books: Books) {
     this.#visitors = provers.filter(({ group }) => group.player.visits)
     this.#bookers = rulesOf(market.rollup.parameters).leadTime ? inStartOrder(market, provers) : []
+    this.#market = market
     this.#chain = chain
     this.#books = books
   }
@@ -54,7 +66,7 @@ export class Attendance {
     // A node that has missed a run learns so only from the block with the update.
     if (!(prover.canSend || hasRun) || tip.updatedAt === now) return
     const facts = { assignment, bookings, me, now, misses: group.player.neverRests ? [] : misses, idleFallback: parameters.idleFallback }
-    if (!wantsBooking(rulesOf(parameters), facts)) return
+    if (!wantsBooking(rulesOf(parameters), facts) || !mayLead(this.#market, prover, second)) return
     if (prover.isDecoy && this.#deputyFor(prover) !== group.accounts[0]!.address) return
     const transaction: Weight = { kind: "book", gas: modelGas({ kind: "book", prover: me }), worth: null }
     const bid = prover.offer(transaction)

@@ -58,6 +58,11 @@ export class LedNode implements Proofs {
   get holdsBack(): boolean {
     const { second, state: { tip } } = this.#world.chain
     if (this.#drags(tip.number + 1)) return second < this.#aloneUntil - slot
+    if (this.#splits(tip.number + 1)) {
+      const isRest = tip.number >= this.#endOfFirstPart(tip.number + 1)
+      const refundedAt = Number(tip.updatedAt) + this.#leaders.rules.updateInterval
+      return isRest && second < Math.min(refundedAt, this.#aloneUntil - lastMoment)
+    }
     if (!this.#player.baits || !this.#leads(tip.number + 1) || tip.number >= this.#world.ledger.head) return false
     return 1_000 * second < this.#leaders.endsAt(this.#workOf(tip.number + 1))
   }
@@ -67,10 +72,9 @@ export class LedNode implements Proofs {
   }
 
   provenFromTip(most: number): ReadonlyArray<BlockProof> {
-    const { chain, market } = this.#world
+    const { chain } = this.#world
     const tip = chain.state.tip.number
-    // The lead begins anew with the run's last checkpoint.
-    const firstPart = this.#drags(tip + 1) ? this.#leaders.endOf(tip + 1) - market.rollup.checkpointInterval - tip : 0
+    const firstPart = this.#endOfFirstPart(tip + 1) - tip
     while (this.#chosen.length < (firstPart > 0 ? firstPart : most)) {
       const proof = this.#choose(tip + 1 + this.#chosen.length)
       if (proof === undefined) break
@@ -96,7 +100,8 @@ export class LedNode implements Proofs {
     const [{ second }, { address, group }] = [this.#world.chain, this.#prover]
     const made = proofs.filter((_, i) => (this.#made.get(from + 1 + i)?.doneAt ?? Infinity) <= second)
     const help = { proofs: made.length, paid: made.filter(({ leaf }) => leaf.prover === address).length }
-    if (group.standsBack) this.#leaders.judge(this.#workOf(from + 1), help, 1_000 * second)
+    const checkpointAt = 1_000 * Number(this.#world.chain.checkpointOf(from + 1)!.registeredAt)
+    if (group.standsBack) this.#leaders.judge({ ...this.#workOf(from + 1), checkpointAt }, help, 1_000 * second)
     for (let number = from + 1; number <= from + proofs.length; number++) {
       for (const each of [this.#made, this.#kept, this.#gossip, this.#open.own, this.#open.others]) each.delete(number)
     }
@@ -141,6 +146,18 @@ export class LedNode implements Proofs {
   /** Whether the player prolongs its lead of a block's run. */
   #drags(number: number): boolean {
     return this.#player.drags === true && this.#leads(number) && this.#isDeputy(this.#leaders.endOf(number) + 1)
+  }
+
+  #splits(number: number): boolean {
+    return this.#player.splits === true && this.#leads(number)
+  }
+
+  /** The last block of the first update of a run that the player settles in parts. Otherwise 0. */
+  #endOfFirstPart(number: number): number {
+    const end = this.#leaders.endOf(number)
+    // The lead begins anew with the run's last checkpoint.
+    if (this.#drags(number)) return end - this.#world.market.rollup.checkpointInterval
+    return this.#splits(number) ? end - Math.ceil(this.#leaders.rules.updateBlocks / 2) : 0
   }
 
   /** Whether a prover has begun a block in public. */

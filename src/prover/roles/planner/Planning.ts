@@ -31,6 +31,7 @@ import { PlannerOptions, settingsOf } from "./PlannerOptions.ts"
 import { hintsShownEvery, makePlanPace } from "./PlanPace.ts"
 import { makeSharingAlarms, type SharingAlarms } from "./SharingAlarms.ts"
 import { openAllowance, type StoredAllowance } from "./StoredAllowance.ts"
+import { openPace, type StoredPace } from "./StoredPace.ts"
 import { rangeText } from "../../../domain/BatchWords.ts"
 import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 
@@ -68,6 +69,7 @@ interface Parts {
   /** Undefined unless the node buys its proofs. */
   readonly purchases: PurchaseBook | undefined
   readonly losses: StoredAllowance
+  readonly storedPace: StoredPace
   readonly system: ProofSystemId
   readonly options: PlannerOptions
   readonly alarms: Alarms["Service"]
@@ -99,13 +101,15 @@ export class Planning {
     const losses = yield* openAllowance(time.now)
     const custom = options.customStrategy && (yield* checkStrategy(options.customStrategy))
     const settings = { ...settingsOf(options, account, proofs), buys: purchases !== undefined, customStrategy: custom?.choose }
-    const planner = new LedgerPlanner(settings, time.now(), losses.charges)
+    const storedPace = yield* openPace
+    const planner = new LedgerPlanner({ ...settings, paceRecord: storedPace.record }, time.now(), losses.charges)
     const prices = purchases && (yield* purchases.prices)
     return new Planning({
       planner,
       purchases,
       time,
       losses,
+      storedPace,
       pace: yield* makePlanPace,
       asked: yield* AskedProofs.make(pool),
       pauses: yield* FiberMap.make<AtomKey, void, never>(),
@@ -179,7 +183,7 @@ export class Planning {
 
   /** Returns the milliseconds until the next plan, unless something happens. */
   readonly #plan = Effect.fnUntraced(function*(this: Planning, news: () => PriceNews) {
-    const { asked, custom, losses, options, pace, planner, tell, time } = this.parts
+    const { asked, custom, losses, options, pace, planner, storedPace, tell, time } = this.parts
     const now = time.now()
     yield* asked.takeOver({
       tip: planner.tip.number,
@@ -199,6 +203,7 @@ export class Planning {
     })
     if (options.unblocksAtLoss) yield* losses.draw(lossAllowance?.daily ?? 0n, plan, planner)
     yield* this.#perform(plan, now)
+    yield* storedPace.keep(planner.paceRecord)
     yield* tell(planner)
     if (custom !== undefined) yield* custom.report
     if (plan.start.length + plan.stop.length === 0 && !pace.showsAgain(now)) return hintsShownEvery
