@@ -2,6 +2,7 @@
  * Identifies an account's own transactions by their signatures, in the store and in L1's blocks.
  */
 import {
+  type Block,
   BlockNotFoundError,
   type Hex,
   keccak256,
@@ -53,6 +54,15 @@ const bytesOf = (transaction: Transaction): Hex => {
   return serializeTransaction({ ...rest, data: input } as unknown as TransactionSerializable, signature as never)
 }
 
+/** Undefined if the providers give the block, but twice refuse its transactions, whose size strangers decide. */
+const wholeBlock = async (client: PublicClient, blockNumber: bigint): Promise<Block<bigint, true> | undefined> => {
+  const read = (): Promise<Block<bigint, true>> => client.getBlock({ blockNumber, includeTransactions: true })
+  return await read().catch(async () => {
+    await client.getBlock({ blockNumber })
+    return await read().catch(() => undefined)
+  })
+}
+
 /**
  * Finds the transaction with which an account used a nonce. Returns undefined if L1's blocks show none that the account's key signed for
  * this chain.
@@ -81,7 +91,7 @@ export const findUse = async (client: PublicClient, account: Address, nonce: num
       if (await isUsedIn(middle)) used = middle
       else free = middle
     }
-    return await client.getBlock({ blockNumber: BigInt(used), includeTransactions: true })
+    return await wholeBlock(client, BigInt(used))
   }
   let block: Awaited<ReturnType<typeof search>>
   try {
@@ -89,8 +99,10 @@ export const findUse = async (client: PublicClient, account: Address, nonce: num
   } catch (error) {
     // Only missing history means that the transaction cannot be known. After another failure, the caller waits and asks again.
     if (lacksHistory(error)) return { hash: undefined, block: used }
-    return error instanceof BlockNotFoundError ? ifPruned() : undefined
+    if (error instanceof BlockNotFoundError) return ifPruned()
+    throw error
   }
+  if (block === undefined) return { hash: undefined, block: used }
   const found = block.transactions.find((each) => each.nonce === nonce && toAddress(each.from) === account)
   if (found === undefined) return ifPruned()
   const raw = bytesOf(found)

@@ -29,6 +29,12 @@ export const unansweredIn = (error: unknown): Unanswered | undefined => causesOf
 /** Whether a request failed because no provider has the old logs, blocks or state that it needs. */
 export const lacksHistory = (error: unknown): boolean => unansweredIn(error) instanceof HistoryMissing
 
+/** Whether a request failed because every provider refuses so large an answer. */
+export const isTooLarge = (error: unknown): boolean => {
+  const unanswered = unansweredIn(error)
+  return unanswered?._tag === "ProvidersFail" && unanswered.tooLarge === true
+}
+
 /** The error that the server returned: from L1, a revert or a refused transaction. Undefined if there was no answer. */
 export const answerIn = (error: unknown): string | undefined =>
   causesOf(error).some((each) => each instanceof RpcRequestError) ? providerErrorOf(error).reason : undefined

@@ -6,10 +6,11 @@
  * follows from the transaction's sender and nonce, so a false hint cannot lead to a false creation.
  */
 import { Array } from "effect"
-import { getContractAddress, type Hex, type PublicClient } from "viem"
+import { BlockNotFoundError, getContractAddress, type Hex, type PublicClient } from "viem"
 import { checkpointRegistryAbi } from "../../chains/l1/contracts/abi.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { newestLogs } from "../../chains/l1/NewestLogs.ts"
+import { isTooLarge, lacksHistory } from "../../chains/l1/Providers.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import type { Created } from "../decisions/Proposal.ts"
 
@@ -29,6 +30,16 @@ export interface FoundCreation {
 const ancientContract = toAddress("0x4e59b44847b379578588920cA78FbF26c0B4956C")
 
 type Found = Promise<FoundCreation | undefined>
+
+/**
+ * Returns `absent` if the provider has pruned what a reading needs. Any other failure fails the search: the checked
+ * party could cause it, with a block that is too large, to avoid the check.
+ */
+export const unlessPruned = <A, B>(reading: Promise<A>, absent: B): Promise<A | B> =>
+  reading.catch((error: unknown) => {
+    if (lacksHistory(error) || error instanceof BlockNotFoundError) return absent
+    throw error
+  })
 
 export class CreationSearch {
   readonly #client: PublicClient
@@ -69,7 +80,7 @@ export class CreationSearch {
       }
     ]
     for (const way of ways) {
-      const found = await way().catch(() => undefined)
+      const found = await unlessPruned(way(), undefined)
       if (found !== undefined) return found
     }
     return undefined
@@ -87,7 +98,7 @@ export class CreationSearch {
       const hasState = await this.#hasCode(registry, first - 1) || await this.#hasCode(ancientContract, first - 1)
       return hasState && !(await this.#hasCode(address, first - 1)) && await this.#hasCode(address, first)
     }
-    return isShown().catch(() => false)
+    return unlessPruned(isShown(), false)
   }
 
   async #hasCode(address: Address, block: number): Promise<boolean> {
@@ -95,16 +106,23 @@ export class CreationSearch {
   }
 
   async #among(blocks: ReadonlyArray<number>, address: Address): Found {
+    let refusal: unknown
     for (const block of blocks) {
       if (this.#found.has(address)) break
       if (this.#readBlocks.has(block)) continue
-      const { transactions } = await this.#client.getBlock({ blockNumber: BigInt(block), includeTransactions: true })
-      for (const { from, input, nonce } of transactions.filter(({ to }) => to === null)) {
-        this.#found.set(toAddress(getContractAddress({ from, nonce: BigInt(nonce) })), { block, data: input })
-      }
-      this.#readBlocks.set(block, transactions.length)
+      // A stranger's large block must not fail the search for a contract in a later one.
+      await this.#read(block).catch((error: unknown) => isTooLarge(error) ? refusal = error : Promise.reject(error))
     }
+    if (refusal !== undefined && !this.#found.has(address)) throw refusal
     return this.#found.get(address)
+  }
+
+  async #read(block: number): Promise<void> {
+    const { transactions } = await this.#client.getBlock({ blockNumber: BigInt(block), includeTransactions: true })
+    for (const { from, input, nonce } of transactions.filter(({ to }) => to === null)) {
+      this.#found.set(toAddress(getContractAddress({ from, nonce: BigInt(nonce) })), { block, data: input })
+    }
+    this.#readBlocks.set(block, transactions.length)
   }
 
   /**
@@ -117,7 +135,7 @@ export class CreationSearch {
     let high = Number(await this.#client.getBlockNumber())
     while (low < high) {
       const middle = Math.floor((low + high) / 2)
-      if (await this.#hasCode(address, middle).catch(() => false)) high = middle
+      if (await unlessPruned(this.#hasCode(address, middle), false)) high = middle
       else low = middle + 1
     }
     this.#firstBlocks.set(address, low)

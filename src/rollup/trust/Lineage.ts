@@ -19,7 +19,7 @@ import type { VerifierCode } from "../creation/VerifierCode.ts"
 import type { Created } from "../decisions/Proposal.ts"
 import { windDownCode } from "../decisions/WindDown.ts"
 import { compiledContracts } from "../deploy/ConfiguredRollup.ts"
-import { CreationSearch, type FoundCreation } from "./CreationSearch.ts"
+import { CreationSearch, type FoundCreation, unlessPruned } from "./CreationSearch.ts"
 import { readVerifierOrigin, type VerifierOrigin } from "./VerifierOrigin.ts"
 
 export interface Contract {
@@ -109,7 +109,7 @@ class LineageReader {
   async #find(address: Address, member: Address): Promise<FoundCreation | NoCreation> {
     const { deployment, recorded = [] } = this.#options
     const stated = member === deployment.stateUpdate
-      ? await this.#search.from(deployment.block, address).catch(() => "not found" as const)
+      ? await unlessPruned(this.#search.from(deployment.block, address), "not found" as const)
       : "not found"
     const found = await this.#search.anywhere(deployment, recorded, address, member) ?? stated
     if (found !== "not found") return found ?? "misplaced"

@@ -8,6 +8,7 @@ import { groth16BatchVerifierAbi as abi } from "../../chains/l1/contracts/abi.ts
 import type { ContractBuild } from "../../chains/l1/contracts/ContractBuild.ts"
 import { createsMock } from "../../chains/l1/contracts/MockGuard.ts"
 import { keysGetter, readOrNull } from "../../chains/l1/contracts/Objections.ts"
+import { unansweredIn } from "../../chains/l1/Providers.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
 
@@ -47,9 +48,13 @@ export const folderOf = async (
   return undefined
 }
 
+/** Undefined if L1 refuses a call. A provider that does not answer has shown nothing. */
+const unlessRefused = <A>(call: Promise<A>): Promise<A | undefined> =>
+  call.catch((error: unknown) => unansweredIn(error) === undefined ? undefined : Promise.reject(error))
+
 /** Runs a folder's creation code. Immutable values may differ from those on L1, but the size of the code cannot. */
 const hasOtherSize = async ({ build, client }: Reader, folder: VerifierCode, address: Address): Promise<boolean> => {
-  const created = await client.call({ data: folder.contracts.at(-1)!.data(build, address) }).catch(() => undefined)
+  const created = await unlessRefused(client.call({ data: folder.contracts.at(-1)!.data(build, address) }))
   return created?.data !== undefined && created.data.length !== (await client.getCode({ address }))?.length
 }
 
@@ -62,7 +67,8 @@ export const readVerifierOrigin = async (
   const { built, client, registry } = reader
   const leaf = { blockHash: pad("0x02"), prover: address, proverFees: 0n, proverGas: 0n }
   const junk = [address, pad("0x01"), [leaf], [], [], pad("0x00")] as const
-  const acceptsJunk = await client.readContract({ address, abi, functionName: "verify", args: junk }).catch(() => false)
+  const verdict = await unlessRefused(client.readContract({ address, abi, functionName: "verify", args: junk }))
+  const acceptsJunk = verdict === true
   const keys = (await readOrNull(client, { registry, block: "latest" }, [keysGetter(address)]))[0] ?? undefined
   const candidates = built.filter(({ verifyingKeys }) => verifyingKeys === keys)
   const isMock = data === undefined ? candidates[0]?.isMock === true : createsMock(data)

@@ -15,7 +15,21 @@ describe("finding the transaction of a nonce", () => {
     }
     const failures = [{ provider: "1", reason: "an error" }]
     assert.deepStrictEqual(await findWith(new HistoryMissing({ failures })), { hash: undefined, block: 1_000 - 127 })
-    assert.isUndefined(await findWith(new ProvidersFail({ failures })))
+    assert.include(await findWith(new ProvidersFail({ failures })).catch(String), "an error")
+  })
+
+  it("says how far it got if the block is too large, but not after one failure", async () => {
+    const findWith = (refusals) => {
+      const request = async ({ method, params }) => {
+        if (method === "eth_blockNumber") return "0x3e8"
+        if (method !== "eth_getBlockByNumber") return Number(params[1]) >= 990 ? "0x1" : "0x0"
+        if (params[1] === true && refusals-- > 0) throw new ProvidersFail({ failures: [] })
+        return { number: params[0], transactions: [] }
+      }
+      return findUse(createPublicClient({ transport: custom({ request }, { retryCount: 0 }) }), prover(1), 0)
+    }
+    assert.deepStrictEqual(await findWith(Infinity), { hash: undefined, block: 990 })
+    assert.isUndefined(await findWith(1))
   })
 
   it("says how far it got if the provider answers 0 for pruned states, as Besu does, but not if it only lies", async () => {

@@ -9,7 +9,7 @@
  */
 import { Effect } from "effect"
 import type { RpcRequest } from "./Provider.ts"
-import { blocksOf, type Failure, type FailureCause, isEmpty, keptStates, paramsOf, readsState, type Reply, toleratedLag } from "./Replies.ts"
+import { blocksOf, type Failure, type FailureCause, isEmpty, keptStates, neededStates, paramsOf, readsState, type Reply, toleratedLag } from "./Replies.ts"
 
 /** The same request about one block. */
 const about = (request: RpcRequest, number: number): RpcRequest => {
@@ -33,7 +33,8 @@ export const countercheck = Effect.fnUntraced(function*(
   const serves = (block: number): Effect.Effect<boolean> => Effect.map(send(about(request, block)), (reply) => reply._tag !== "Failure" && !isEmpty(reply))
   /** The newest block that a sound provider must have. */
   const settled = Math.max(head - toleratedLag, 0)
-  const isPruned = from < head - keptStates ? serves(settled) : Effect.succeed(false)
+  const kept = readsState(request) ? neededStates - toleratedLag : keptStates
+  const isPruned = from < head - kept ? serves(settled) : Effect.succeed(false)
 
   if (readsState(request) && to > settled) return refusal.cause === "fault" && (yield* serves(settled)) ? as("lag") : refusal
   if (readsState(request)) return (yield* isPruned) ? as("history") : refusal

@@ -4,6 +4,8 @@
  * The pending block is only a hint (`../PendingBlock.ts`). Erigon refuses calls in it, and most other clients silently
  * use the latest block. Refusals have no common words, so a fact decides: the same request succeeds at `latest`.
  * A revert is L1's answer, so it is never replaced.
+ *
+ * Another provider may serve the pending block. So the answer is marked as a substitute, and the pool asks on.
  */
 import { Effect } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
@@ -23,6 +25,8 @@ const atLatest = (request: RpcRequest): RpcRequest => ({
 
 const isUseful = (reply: Reply): boolean => reply._tag !== "Failure" && !isEmpty(reply)
 
+const asSubstitute = (reply: Reply): Reply => reply._tag === "Failure" ? reply : { ...reply, isSubstitute: true }
+
 /** Wraps the requests to one provider. */
 export const withPendingFallback = (send: Send): Send => {
   /** The methods that the provider refuses at `pending`. They go straight to `latest` during a back-off. */
@@ -31,7 +35,7 @@ export const withPendingFallback = (send: Send): Send => {
   const sendPending = Effect.fnUntraced(function*(request: RpcRequest): Effect.fn.Return<Reply> {
     const { method } = request
     const began = yield* uptime
-    if (refusals.backsOff(method, began)) return yield* send(atLatest(request))
+    if (refusals.backsOff(method, began)) return asSubstitute(yield* send(atLatest(request)))
     let pending = yield* send(request)
     if (!isUseful(pending)) {
       const waited = (yield* uptime) - began
@@ -42,7 +46,7 @@ export const withPendingFallback = (send: Send): Send => {
       if (!isUseful(pending)) {
         const note = { now: yield* uptime, waited: waited > slowAfter ? waited : 0 }
         refusals.fail(method, failure("it does not serve the pending block"), note)
-        return latest
+        return asSubstitute(latest)
       }
     }
     refusals.succeed(method)

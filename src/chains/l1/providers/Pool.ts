@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { type Expectations, latestBlock, Upstream } from "./Upstream.ts"
 import { type Ask, HistoryMissing, type L1Refuses, type Provider, ProvidersFail, type RpcRequest } from "./Provider.ts"
-import { type Answer, failure, isEmpty, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
+import { type Answer, failure, type FailureCause, isEmpty, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
 import { Survey } from "./Survey.ts"
 
 /** A provider and its reply. */
@@ -16,6 +16,9 @@ export interface UpstreamReply<R extends Reply = Reply> {
 }
 
 export const isAnswer = (response: UpstreamReply): response is UpstreamReply<Answer> => response.reply._tag !== "Failure"
+
+/** Whether no other provider can have a better answer. */
+const isFinal = ({ reply }: UpstreamReply<Answer>): boolean => !isEmpty(reply) && reply.isSubstitute !== true
 
 export const resultOf = (answer: Answer): Effect.Effect<unknown, L1Refuses> =>
   answer._tag === "Result" ? Effect.succeed(answer.value) : Effect.fail(answer.error)
@@ -76,8 +79,8 @@ export class Pool {
     )
 
   /**
-   * Asks one provider after the other, until one has an answer that is not empty. Those that back
-   * off are asked only if no other one answers.
+   * Asks one provider after the other, until one has an answer that is neither empty nor a substitute.
+   * Those that back off are asked only if no other one answers.
    */
   readonly firstAnswer = (
     request: RpcRequest,
@@ -91,10 +94,10 @@ export class Pool {
         if (!upstream.isUp || heard.some((each) => each.upstream === upstream || (isSpare && isAnswer(each)))) continue
         const response = { upstream, reply: yield* upstream.send(request) }
         heard.push(response)
-        if (isAnswer(response) && !isEmpty(response.reply)) break
+        if (isAnswer(response) && isFinal(response)) break
       }
       const answers = heard.filter(isAnswer)
-      const best = answers.find(({ reply }) => !isEmpty(reply)) ?? answers[0]
+      const best = answers.find(isFinal) ?? answers.find(({ reply }) => !isEmpty(reply)) ?? answers[0]
       for (const { upstream, reply } of heard.slice(failed.length)) {
         const isRefuted = isEmpty(reply) && !isEmpty(best!.reply) && request.method !== "eth_getTransactionByHash"
         yield* upstream.record(request, isRefuted ? yield* upstream.explainEmpty(request, blockOf(best!.reply)) : reply)
@@ -149,9 +152,10 @@ export class Pool {
       })
       const failures = all.map(({ provider, reason }) => ({ provider, reason }))
       // A provider that has only just failed may still have what the others lack.
-      const isMissing = all.some(({ cause }) => cause === "history") &&
-        all.every(({ cause, isGone }) => cause === "history" || (isGone && cause === "fault"))
-      return Effect.fail(isMissing ? new HistoryMissing({ failures }) : new ProvidersFail({ failures }))
+      const working = all.filter(({ cause, isGone }) => !isGone || cause !== "fault")
+      const allSay = (what: FailureCause): boolean => working.length > 0 && working.every(({ cause }) => cause === what)
+      if (allSay("history")) return Effect.fail(new HistoryMissing({ failures }))
+      return Effect.fail(new ProvidersFail({ failures, tooLarge: allSay("size") }))
     })
   }
 }

@@ -47,7 +47,11 @@ export class L1Refuses extends Schema.TaggedError<L1Refuses>()("L1Refuses", {
 const Failures = Schema.Array(Schema.Struct({ provider: Schema.String, reason: Schema.String }))
 
 /** No provider has answered. A later request may succeed. */
-export class ProvidersFail extends Schema.TaggedError<ProvidersFail>()("ProvidersFail", { failures: Failures }) {
+export class ProvidersFail extends Schema.TaggedError<ProvidersFail>()("ProvidersFail", {
+  failures: Failures,
+  /** Whether every working provider has refused the request for its size. */
+  tooLarge: Schema.optional(Schema.Boolean)
+}) {
   override get message() {
     return this.failures.map(({ provider, reason }) => `the L1 provider ${provider} fails: ${reason}`).join("; ")
   }

@@ -23,9 +23,12 @@ export interface Failure {
   readonly reason: string
 }
 
-export type Answer =
+type Outcome =
   | { readonly _tag: "Result"; readonly value: unknown }
   | { readonly _tag: "Refusal"; readonly error: L1Refuses }
+
+/** A substitute is about the latest block, although the request names the pending one (`PendingTag.ts`). */
+export type Answer = Outcome & { readonly isSubstitute?: boolean }
 
 export type Reply = Answer | Failure
 
@@ -71,7 +74,6 @@ const forms: Readonly<Record<string, (value: unknown) => boolean>> = {
   eth_gasPrice: Schema.is(Quantity),
   eth_getBalance: Schema.is(Quantity),
   eth_getBlockByNumber: Schema.is(Schema.NullOr(RpcBlock)),
-  eth_getBlockReceipts: Schema.is(Schema.NullOr(Schema.Array(Schema.Struct({ logs: Schema.Array(RpcLog) })))),
   eth_getCode: Schema.is(Bytes),
   eth_getLogs: Schema.is(Schema.Array(RpcLog)),
   eth_getStorageAt: Schema.is(Quantity),
@@ -103,6 +105,10 @@ const stateMethods: Readonly<Record<string, number>> = {
 }
 
 export const readsState = ({ method }: RpcRequest): boolean => method in stateMethods
+
+export const isForWholeBlock = (request: RpcRequest): boolean => {
+  return request.method === "eth_getBlockByNumber" && paramsOf(request)[1] === true
+}
 
 /** Whether a client has answered a request for state with nothing. Only for calls and code is `0x` a result. */
 export const lacksState = (request: RpcRequest, value: unknown): boolean =>
@@ -171,6 +177,9 @@ export const recentBlocks = 40
 /** Clients that are no archive may have pruned the state of older blocks. */
 export const keptStates = 128
 
+/** The manual asks for the states of so many blocks. L1's finalized block is usually older. */
+export const neededStates = 64
+
 /** Behind a load balancer, the client that answers can lack so many of the newest blocks. */
 export const toleratedLag = 2
 
@@ -194,6 +203,7 @@ const causeOf = (request: RpcRequest, error: ProviderError, head: number | undef
   if (blocks !== undefined && lacksNewest) return to >= (head ?? 0) - recentBlocks ? "lag" : "fault"
   if (blocks !== undefined && (code === 4_444 || Says.pruned.test(reason))) return "history"
   if (isForLogs) return Says.tooLarge.test(reason) ? "size" : isAhead ? "lag" : "fault"
+  if (isForWholeBlock(request) && Says.tooLarge.test(reason)) return "size"
   return code === -32_000 && isForState && isOld ? "history" : "fault"
 }
 

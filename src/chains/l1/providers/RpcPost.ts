@@ -12,11 +12,15 @@ import { quoteRefusal } from "../../../platform/errors/QuotedRefusal.ts"
 import { causesOf } from "../../../platform/errors/SystemFault.ts"
 import { passwordInHeader } from "../../../platform/net/PasswordClient.ts"
 import { ProviderError, type RpcRequest } from "./Provider.ts"
+import { isForWholeBlock } from "./Replies.ts"
 
 export const notRpc = "it answers with a web page or other text, not with JSON-RPC"
 
-/** The most bytes that are read of a result, and of a refusal. */
-const limits = { result: 10 * 2 ** 20, refusal: 2 ** 20 }
+/**
+ * The most bytes that are read of a result, of a refusal, and of a block with its transactions. Such a block has at
+ * most 10 MiB (EIP-7934), which is twice as much in hex, and some 700 bytes more for each transaction.
+ */
+const limits = { result: 10 * 2 ** 20, refusal: 2 ** 20, block: 64 * 2 ** 20 }
 
 /** Returns the body up to about `limit` bytes, and whether it has ended by then. */
 const readBody = async ({ body }: Response, limit: number): Promise<{ text: string; isWhole: boolean }> => {
@@ -76,7 +80,8 @@ export const postRpc = async (url: string, { method, params }: RpcRequest, optio
     const init = { method: "POST", headers: { "content-type": "application/json" }, body, signal: options.signal }
     const response = await fetch(...passwordInHeader(new URL(url), init))
     options.onResponse?.(response)
-    const { isWhole, text } = await readBody(response, response.ok ? limits.result : limits.refusal)
+    const limit = isForWholeBlock({ method, params }) ? limits.block : limits.result
+    const { isWhole, text } = await readBody(response, response.ok ? limit : limits.refusal)
     if (response.ok && !isWhole) throw new ProviderError({ reason: "its answer is too large" })
     return resultIn(text, response.ok ? undefined : response.status, url)
   } catch (error) {

@@ -2,6 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Fiber, Option } from "effect"
 import { TestClock } from "effect/testing"
 import { nextTurn } from "../../../../src/chains/l1/PendingBlock.ts"
+import { Pool } from "../../../../src/chains/l1/providers/Pool.ts"
 import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
 import { Upstream } from "../../../../src/chains/l1/providers/Upstream.ts"
 
@@ -37,7 +38,7 @@ for (const [name, refusal] of Object.entries(refusals)) {
       for (const [method, value] of Object.entries(results)) {
         const asked = yield* Effect.forkChild(providerWith(() => refusal).ask(method))
         yield* TestClock.adjust("20 seconds")
-        assert.deepStrictEqual(yield* Fiber.join(asked), { _tag: "Result", value })
+        assert.deepStrictEqual(yield* Fiber.join(asked), { _tag: "Result", value, isSubstitute: true })
       }
     }))
 }
@@ -48,6 +49,30 @@ it.effect("the fallback hides no revert, in either block", () =>
       assert.strictEqual((yield* ask("eth_estimateGas")).error.data, "0x12345678")
     }
   }))
+
+for (const [name, refusal] of Object.entries({ ...refusals, "a fault": error("HTTP status 502", undefined, { status: 502 }) })) {
+  it.effect(`a provider that refuses the pending block with ${name} hides no other provider's answer`, () =>
+    Effect.gen(function*() {
+      const block = { number: "0x64", hash: word, timestamp: "0x0" }
+      const atLatest = { ...results, eth_chainId: "0x1", eth_getBlockByNumber: block }
+      const provider = (pending) => ({
+        name: "a",
+        request: ({ method, params = [] }) => params.includes("pending") ? pending(method) : Effect.succeed(atLatest[method])
+      })
+      const sound = provider((method) => method === "eth_estimateGas" ? revert : Effect.succeed("0x8"))
+      const answersOf = Effect.fnUntraced(function*(second) {
+        const { any } = new Pool([provider(() => refusal), second], { chainId: 1 })
+        const ask = (method) => Effect.catch(any({ method, params: [{}, "pending"] }), ({ data }) => Effect.succeed(data))
+        const methods = ["eth_getTransactionCount", "eth_estimateGas"]
+        // The second round is during the first provider's back-off.
+        const asked = yield* Effect.forkChild(Effect.forEach([...methods, ...methods], ask))
+        yield* TestClock.adjust("3 minutes")
+        return yield* Fiber.join(asked)
+      })
+      assert.deepStrictEqual(yield* answersOf(sound), ["0x8", "0x12345678", "0x8", "0x12345678"])
+      assert.deepStrictEqual(yield* answersOf(provider(() => refusal)), ["0x7", "0x5208", "0x7", "0x5208"])
+    }))
+}
 
 it.effect("a provider that refuses the pending block is asked about it ever less often", () =>
   Effect.gen(function*() {
