@@ -56,7 +56,15 @@ export const rewards = Command.make(
   Effect.fn(function*({ by, csv, days, json, ...given }) {
     const { contracts, node, payer, prover } = yield* watched(given)
     const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
-    const credits = yield* onL1(readCredits(contracts, prover, days * 24 * 60 * 60))
+    const found = yield* onL1(readCredits(contracts, prover, days * 24 * 60 * 60))
+    const credits = found.filter((event) => event._tag === "Credited")
+    const skipped = found.filter(({ _tag }) => _tag === "LogsSkipped").map(({ at }) => at.block)
+    if (skipped.length > 0) {
+      yield* Effect.logWarning(
+        `the result lacks the credits in ${countOf(skipped.length, "L1 block")}, from block ${skipped[0]} on: ` +
+          "the provider does not return so many logs. `lignum balance` shows the exact credit"
+      )
+    }
     const flat = credits.map(({ amount, at, block, kind }) => ({
       time: new Date(1_000 * Number(at.timestamp)).toISOString(),
       l1Block: at.block,
@@ -75,7 +83,7 @@ export const rewards = Command.make(
     const period = days === 1 ? "the last day" : `the last ${days} days`
     yield* print(
       json,
-      { prover, total: sum(credits), credits: flat },
+      { prover, total: sum(credits), credits: flat, ...skipped.length > 0 && { skippedL1Blocks: skipped } },
       credits.length === 0
         ? [`prover ${prover} was credited nothing in ${period}`]
         : [...table(rows(credits, by, unit)), "", `prover ${prover} was credited ${ether(sum(credits))} in ${period}`]

@@ -120,7 +120,10 @@ const make = Effect.fnUntraced(function*(account: Address) {
     earningsSources: [modelEarnings(chain.blocks, account), modelEarnings(chain.blocks, account)],
     latest: behind("latest", Effect.map(chain.head, headerOf)),
     block: (number) => Effect.map(chain.blocks, (blocks) => Option.map(Option.fromUndefinedOr(blocks[number]), headerOf)),
-    events: (from, to) => behind("events", Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))),
+    events: (from, to, kinds) => {
+      const found = Effect.map(chain.blocks, (blocks) => blocks.slice(from, to + 1).flatMap(({ events }) => events))
+      return behind("events", Effect.map(found, (all) => all.filter(({ _tag }) => kinds?.includes(_tag) ?? true)))
+    },
     dryRun: (call) => dryRuns.run(call, (block) => dryRun(call, block)),
     gasMarket: chain.gasMarket,
     // The model's prices of calls never change, so the configured figures stay.

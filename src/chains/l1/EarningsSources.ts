@@ -21,7 +21,22 @@ export interface EarningsOptions {
 }
 
 /** The data of an event `Credited` are two words: the kind, and the amount. */
-const CreditLogs = Schema.Array(Schema.Struct({ data: Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{128}$/i)) }))
+const CreditLogs = Schema.Array(Schema.Struct({
+  blockNumber: Schema.String,
+  data: Schema.String.check(Schema.isPattern(/^0x[0-9a-f]{128}$/i))
+}))
+
+/**
+ * A stranger can pay a debt to the account in thousands of parts. Such a block counts as nothing, also where the
+ * provider returns its logs, so that providers with different limits still agree.
+ */
+const mostInBlock = 5_000
+
+const sumOf = (logs: typeof CreditLogs.Type): bigint => {
+  const blocks = [...Map.groupBy(logs, ({ blockNumber }) => blockNumber).values()]
+  const counted = blocks.filter(({ length }) => length <= mostInBlock).flat()
+  return counted.reduce((sum, { data }) => sum + BigInt(`0x${data.slice(66)}`), 0n)
+}
 
 const decoded = <A>(operation: string, isValid: (value: unknown) => value is A, reply: Reply): Effect.Effect<A, L1Unavailable> => {
   if (reply._tag === "Result" && isValid(reply.value)) return Effect.succeed(reply.value)
@@ -51,7 +66,8 @@ const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): Earn
         span = narrowerThan(blocks) ?? Infinity
         if (span < blocks) continue
       }
-      for (const { data } of yield* decoded("eth_getLogs", Schema.is(CreditLogs), reply)) sum += BigInt(`0x${data.slice(66)}`)
+      const isCrowded = reply._tag === "Failure" && reply.cause === "size"
+      sum += isCrowded ? 0n : sumOf(yield* decoded("eth_getLogs", Schema.is(CreditLogs), reply))
       first += blocks
     }
     // A refusal may have been a passing one.

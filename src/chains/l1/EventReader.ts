@@ -66,7 +66,7 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
     width = Math.min(widest, Math.ceil(width * 9 / 8))
   }
 
-  const refused = Effect.fnUntraced(function*(blocks: number) {
+  const refused = Effect.fnUntraced(function*(blocks: number, { tooLarge }: L1Unavailable) {
     if (proven !== undefined) {
       width = proven
       proven = undefined
@@ -74,11 +74,13 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
       acceptedBeforeTrying = Math.min(Math.max(caution.first, 2 * acceptedBeforeTrying), caution.most)
       return
     }
-    yield* Effect.sleep(rest)
-    // A single failure may be a coincidence.
-    if (++refusals < 2) return
-    yield* untilAnswered(l1.latest, "read L1's newest block")
-    yield* Effect.sleep(rest)
+    if (tooLarge !== true || blocks === 1) {
+      yield* Effect.sleep(rest)
+      // A single failure may be a coincidence.
+      if (++refusals < 2) return
+      yield* untilAnswered(l1.latest, "read L1's newest block")
+      yield* Effect.sleep(rest)
+    }
     const narrower = narrowerThan(blocks, widestAccepted)
     // A single block is not too wide, so its failure has another cause.
     if (narrower === undefined) return yield* Effect.sleep(Duration.times(rest, Math.min(refusals, 8)))
@@ -97,7 +99,7 @@ export const makeEventReader = <A>(l1: EventSource<A>): EventReader<A> => {
       }
       if (found.failure.historyMissing === true) return yield* found.failure
       yield* attempts.failed(found.failure)
-      yield* refused(upTo - from + 1)
+      yield* refused(upTo - from + 1, found.failure)
     }
   }, Effect.ensuring(attempts.ended))
 

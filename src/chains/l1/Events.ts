@@ -1,14 +1,15 @@
 /**
  * The contracts' events as domain values. `EventDecoder.ts` makes them from logs.
  */
-import { Schema } from "effect"
+import { Data, Schema } from "effect"
 import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { BlockRef } from "../../domain/Block.ts"
 import { Checkpoint, QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { Booking } from "../../domain/contracts/Bookings.ts"
-import { Address, BlockHash, Bytes32, CheckpointId, TransactionHash } from "../../domain/Hash.ts"
+import { Address, BlockHash, Bytes32, CheckpointId, toHex32, TransactionHash } from "../../domain/Hash.ts"
 import { ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { creditKinds, reserves } from "./contracts/abi.ts"
+import type { ContractState } from "./view/ContractState.ts"
 
 /** An L1 time in seconds since 1970, at most the latest that a `Date` can hold. */
 const L1Time = Schema.BigIntFromString.check(Schema.isLessThanOrEqualToBigInt(8_640_000_000_000n))
@@ -21,6 +22,9 @@ export class L1Position extends Schema.Class<L1Position>("lignum/L1Position")({
   timestamp: L1Time,
   transaction: TransactionHash
 }) {}
+
+/** For the position of something that no log tells. */
+export const unknownTransaction: TransactionHash = TransactionHash.make(toHex32(0n))
 
 /** The registry accepted a checkpoint (CP-1) and its certificate (CP-2). */
 export class CheckpointRegistered extends Schema.TaggedClass<CheckpointRegistered>()("CheckpointRegistered", {
@@ -274,4 +278,19 @@ export const L1Event = Schema.Union([
   TopUpsLimited,
   RunBooked
 ])
-export type L1Event = typeof L1Event.Type
+
+/** No log, but a reader's note at the start of a block: only its scarce events follow (`CrowdedBlocks.ts`). */
+export class LogsSkipped extends Data.TaggedClass("LogsSkipped")<{
+  readonly at: L1Position
+  /** Set if the block lacks nothing but deposits and `Reserved`. */
+  readonly onlyDeposits?: boolean
+}> {}
+
+/** No log, but a view's note at the end of a block: what the contracts store, in place of skipped logs. */
+export class StateRead extends Data.TaggedClass("StateRead")<{
+  readonly at: L1Position
+  readonly contracts: ContractState
+}> {}
+
+export type L1Event = typeof L1Event.Type | LogsSkipped | StateRead
+export type EventKind = L1Event["_tag"]

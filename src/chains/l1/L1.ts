@@ -18,7 +18,7 @@ import type { Turn } from "../../domain/settling/Turn.ts"
 import type { ContractState, StoredCheckpoint } from "./view/ContractState.ts"
 import type { Facts, FactsQuestion } from "./view/Findings.ts"
 import type { LogProviders } from "./providers/Suspects.ts"
-import type { L1Event } from "./Events.ts"
+import type { EventKind, L1Event } from "./Events.ts"
 
 /** L1 did not answer, or its answer was invalid. Nothing was changed. Try again later. */
 export class L1Unavailable extends Schema.TaggedError<L1Unavailable>()("L1Unavailable", {
@@ -26,6 +26,8 @@ export class L1Unavailable extends Schema.TaggedError<L1Unavailable>()("L1Unavai
   reason: Schema.String,
   /** Whether no provider has the old logs, blocks or state that the request needs. Then waiting does not help. */
   historyMissing: Schema.optional(Schema.Boolean),
+  /** Whether the answer is larger than the providers, or this program, allow. Then asking for less may help. */
+  tooLarge: Schema.optional(Schema.Boolean),
   /** Whether a provider gave logs that cannot be true. Asking it again may not help. */
   logsUnusable: Schema.optional(Schema.Boolean),
   /** The age of L1's finalized block in milliseconds, if the request needs a later one. */
@@ -192,8 +194,16 @@ export class L1 extends Context.Service<L1, {
   readonly finalized?: Effect.Effect<number, L1Unavailable> | undefined
   /** The block with this number, or none if the chain is shorter. */
   readonly block: (number: number) => Effect.Effect<Option.Option<L1Block>, L1Unavailable>
-  /** The contracts' events from block `from` to `to`, inclusive, in order. */
-  readonly events: (from: number, to: number) => Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable>
+  /**
+   * The contracts' events from block `from` to `to`, inclusive, in order. For a crowded block, see `CrowdedBlocks.ts`.
+   *
+   * @param kinds those that the caller needs. Default: all, of which any account can cause 80,000 in a block
+   */
+  readonly events: (
+    from: number,
+    to: number,
+    kinds?: ReadonlyArray<EventKind>
+  ) => Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable>
   /**
    * Simulates a call and estimates its gas. Also refuses an update that proves nothing new, although the contract would accept it and do
    * nothing (ST-1). Others' pending transactions refuse a call for a few slots only: see `PendingBlock.ts`.

@@ -18,7 +18,9 @@ type Found<A> = Effect.Effect<A, L1Unavailable>
 const deployment = { ranges: 12, blocks: 120 }
 
 const firstCheckpoint = ({ events }: LogSource, from: number, to: number): Found<CheckpointRegistered | undefined> =>
-  Effect.map(events(from, to), (found) => found.find((event) => event._tag === "CheckpointRegistered"))
+  Effect.map(events(from, to, ["CheckpointRegistered"]), (found) => {
+    return found.find((event) => event._tag === "CheckpointRegistered")
+  })
 
 /** Asks with ever narrower ranges. The answer is undefined if the provider says that it lacks the logs. */
 const inAcceptedWidth = Effect.fnUntraced(function*<A>(

@@ -7,7 +7,7 @@
 import { Schema, Struct } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Assignment, assignmentWithin, noAssignment } from "../../domain/contracts/Assignment.ts"
-import { available, Books, emptyBooks, lapse, reserve } from "../../domain/contracts/Audit.ts"
+import { Books } from "../../domain/contracts/Audit.ts"
 import { beyondTip, Booking } from "../../domain/contracts/Bookings.ts"
 import type { Rota } from "../../domain/contracts/Lead.ts"
 import { rulesOf, type WithMarket } from "../../domain/contracts/MarketRules.ts"
@@ -16,7 +16,9 @@ import { Checkpoint, QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { Address, CheckpointId, TransactionHash, zeroAddress } from "../../domain/Hash.ts"
 import { ValidatorSet } from "../../domain/QuorumCertificate.ts"
 import { Miss, missesAfter } from "../../domain/settling/Booking.ts"
-import { CheckpointsReverted, Credited, type L1Event, L1Position, RedundancyOpened, StateUpdated } from "./Events.ts"
+import { scarceKinds } from "./CrowdedBlocks.ts"
+import { CheckpointsReverted, Credited, type EventKind, type L1Event, L1Position, RedundancyOpened, StateUpdated } from "./Events.ts"
+import { restated } from "./view/Restatement.ts"
 
 /** A registered checkpoint beyond the tip that no revert has removed (CP-4). */
 export const LiveCheckpoint = Schema.Struct({
@@ -67,10 +69,9 @@ const UpdateFound = Schema.Struct({
   checkpoints: Schema.Array(Schema.Struct({ number: BlockNumber, registeredAt: Schema.BigIntFromString })),
   /** L1's base fee in the block of the update (RW-10). */
   baseFee: Schema.BigIntFromString,
-  /** What the vault had for new pots before they were split. */
-  unallocated: Schema.BigIntFromString,
-  protocolReserve: Schema.BigIntFromString,
-  /** What the settlement fund held. Default: 0 (RW-11). */
+  /** What the vault held before. Only the states of versions up to 0.9.0 have these three. */
+  unallocated: Schema.optionalKey(Schema.BigIntFromString),
+  protocolReserve: Schema.optionalKey(Schema.BigIntFromString),
   settlementFund: Schema.optionalKey(Schema.BigIntFromString),
   /** The most that the fund added to the pots, if the certified fees limited that (RW-11). */
   topUpLimit: Schema.optionalKey(Schema.BigIntFromString),
@@ -97,6 +98,10 @@ export const RollupState = Schema.Struct({
    * totals since the deployment are lower bounds, and all balances are exact.
    */
   snapshotAt: Schema.optionalKey(Schema.Int),
+  /** The newest L1 block whose logs were skipped, until the contracts' state has replaced them (`CrowdedBlocks.ts`). */
+  skippedAt: Schema.optionalKey(Schema.Int),
+  /** The L1 block at which it last did so. Totals are lower bounds then, as after a snapshot. */
+  restatedAt: Schema.optionalKey(Schema.Int),
   /** The last proven block, and the newest checkpoint that is not beyond it. `null` before the contracts are deployed. */
   tip: Schema.NullOr(BlockRef),
   behind: Schema.NullOr(Checkpoint),
@@ -135,15 +140,12 @@ export const RollupState = Schema.Struct({
   raise: Schema.NullOr(Schema.Struct({ epoch: Schema.BigIntFromString, multiplier: Schema.BigIntFromString })),
   /** Whether a petition was carried since the last update (FM-8). */
   isPetitioned: Schema.optionalKey(Schema.Boolean),
-  books: Books,
+  /** The vault's balances are not folded, because any account can make deposits without end. */
+  books: Schema.Struct(Struct.pick(Books.fields, ["credited", "claimed", "debts"])),
   /** The newest blocks that the vault could not pay in full. */
   short: Schema.Array(BlockNumber),
   /** About this node's own account. */
   own: Schema.Struct({
-    /** What it paid to the vault for blocks, without those to a reserve or the fund. A snapshot counts what any account paid. */
-    funded: Schema.BigIntFromString,
-    /** The last transaction in which it paid. */
-    payment: Schema.NullOr(TransactionHash),
     credited: Schema.BigIntFromString,
     /** The part of `credited` that refunded gas (RW-11). Default: 0. */
     refunded: Schema.optionalKey(Schema.BigIntFromString),
@@ -176,11 +178,14 @@ export const beforeDeployment: RollupState = {
   reverts: [],
   provers: [],
   raise: null,
-  books: emptyBooks,
+  books: { credited: 0n, claimed: 0n, debts: 0n },
   short: [],
-  own: { funded: 0n, payment: null, credited: 0n, claimed: 0n, turns: [], deeds: [] },
+  own: { credited: 0n, claimed: 0n, turns: [], deeds: [] },
   turn: null
 }
+
+/** The L1 block before which the account's totals may lack credits. Undefined if they lack none. */
+export const exactSince = ({ restatedAt, snapshotAt }: RollupState): number | undefined => restatedAt ?? snapshotAt
 
 /** The assignment that holds if the rollup assigns blocks. */
 export const ifAssigned = ({ assignees = 0, provers }: Pick<RollupState, "assignees" | "provers">): Assignment => ({
@@ -227,6 +232,8 @@ const withBeyond = (state: RollupState, beyond: ReadonlyArray<LiveCheckpoint>): 
 
 /** Changes this node's deed for an event's transaction. Adds a new deed unless the newest one is for the same transaction. */
 const withDeed = (state: RollupState, { at }: L1Event, change: (deed: Deed) => Deed): RollupState => {
+  // Skipped logs may have the deed's credits, or have changed whose blocks it pays.
+  if (state.skippedAt !== undefined) return state
   const { deeds } = state.own
   const last = deeds[deeds.length - 1]
   const known = last?.at.transaction === at.transaction
@@ -287,9 +294,6 @@ const settled = (before: RollupState, event: StateUpdated, account: Address): Ro
       checkpoints: state.beyond.slice(0, passed.length + 1).map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt })),
       baseFee: event.baseFee,
       system: event.system,
-      unallocated: available(state.books),
-      protocolReserve: state.books.protocolReserve,
-      settlementFund: state.books.settlementFund ?? 0n,
       updatedAt: state.updatedAt,
       assignment: assignmentWithin(ifAssigned(state), event.from.number + 1, event.to.number)
     }
@@ -317,6 +321,19 @@ const resumed = (state: RollupState, tip: BlockRef): RollupState => {
   const passed = state.beyond.filter(({ checkpoint }) => checkpoint.number <= tip.number)
   return { ...withBeyond(state, state.beyond.slice(passed.length)), tip, behind: passed.at(-1)?.checkpoint ?? state.behind }
 }
+
+/** The events that the fold needs. A stranger can repeat none of them for gas alone, unless the vault has debts. */
+export const foldedKinds: ReadonlyArray<EventKind> = [
+  ...scarceKinds,
+  "ProverRegistered",
+  "ProverLeft",
+  "RunBooked",
+  "Credited",
+  "Claimed",
+  "PotShort",
+  "DebtPaid",
+  "TopUpsLimited"
+]
 
 /** Returns the state after one more event. `account` is this node's account. */
 export const afterEvent = (state: RollupState, event: L1Event, account: Address): RollupState => {
@@ -377,10 +394,6 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
       return { ...state, provers: withoutProver(state.provers, event.prover) }
     case "MultiplierRaised":
       return { ...state, raise: { epoch: event.epoch, multiplier: event.multiplier } }
-    case "Funded": {
-      const funded = { ...state, books: { ...books, funded: books.funded + event.amount } }
-      return event.by === account ? { ...funded, own: { ...own, funded: own.funded + event.amount, payment: event.at.transaction } } : funded
-    }
     case "Credited": {
       const credited: RollupState = { ...state, updates: withProver(state.updates, event), books: { ...books, credited: books.credited + event.amount } }
       const refund = event.kind === "refund" ? { refunded: (own.refunded ?? 0n) + event.amount } : {}
@@ -395,23 +408,6 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
       const claimed = { ...state, books: { ...books, claimed: books.claimed + event.amount } }
       return event.account === account ? { ...claimed, own: { ...own, claimed: own.claimed + event.amount } } : claimed
     }
-    case "Reserved": {
-      const reserved = { ...state, books: reserve(books, event.reserve, event.amount) }
-      // A payment to the protocol reserve or the settlement fund is no block's share.
-      return event.lastBlock === 0 && own.payment === event.at.transaction ? { ...reserved, own: { ...own, funded: own.funded - event.amount } } : reserved
-    }
-    case "Released":
-      return { ...state, books: reserve(books, event.reserve, -event.amount) }
-    case "Lapsed": {
-      const lapsed = { ...state, books: lapse(books, event.amount) }
-      // An update adds expired shares to the reserve before it splits the pots.
-      return isOwnDeed(state, event)
-        ? withDeed(lapsed, event, (deed) =>
-          deed.update === null
-            ? deed
-            : { ...deed, update: { ...deed.update, protocolReserve: deed.update.protocolReserve + event.amount } })
-        : lapsed
-    }
     case "PetitionCarried":
       return { ...state, isPetitioned: true }
     case "TopUpsLimited":
@@ -425,6 +421,16 @@ export const afterEvent = (state: RollupState, event: L1Event, account: Address)
       return { ...state, short: newest(state.short, event.block), books: { ...books, debts: books.debts + event.proverFees - event.pot } }
     case "DebtPaid":
       return { ...state, books: { ...books, debts: books.debts - event.amount } }
+    case "LogsSkipped":
+      return { ...state, skippedAt: event.at.block }
+    case "StateRead": {
+      const rest = Struct.omit(state, ["bookings", "leaders", "skippedAt"])
+      return { ...rest, ...restated(event.contracts, state), restatedAt: event.at.block }
+    }
+    case "Funded":
+    case "Reserved":
+    case "Released":
+    case "Lapsed":
     case "BondReturned":
     case "Flagged":
     case "TurnMissed":

@@ -1,5 +1,5 @@
 /**
- * The vault's books, rebuilt from its events alone (RW-5, RW-7).
+ * The vault's books: its credits, claims and debts by its events, and its balances (RW-5, RW-7).
  */
 import { Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"
@@ -59,6 +59,16 @@ export interface VaultBalances {
   readonly settlementFund?: bigint
   /** Ether that the contract holds. */
   readonly balance: bigint
+}
+
+/** The books of a vault with these balances. Whatever it has credited or still holds was paid in. */
+export const booksWith = (
+  { claimed, credited, debts }: Pick<Books, "claimed" | "credited" | "debts">,
+  { protocolReserve, redundancyReserve, settlementFund = 0n, unallocated }: Omit<VaultBalances, "balance">
+): Books => {
+  const funded = credited + unallocated + redundancyReserve + protocolReserve + settlementFund
+  const books = { funded, credited, claimed, debts, redundancyReserve, protocolReserve }
+  return settlementFund === 0n ? books : { ...books, settlementFund }
 }
 
 const compared = ["credit", "unallocated", "redundancyReserve", "protocolReserve", "settlementFund"] as const

@@ -23,7 +23,7 @@ const orSilent = (silence: Condition) => (probe: Probe): Probe => Effect.timeout
 /** Providers often refuse only one kind of request. */
 const l1Probe = (l1: L1["Service"]): Probe =>
   l1.latest.pipe(
-    Effect.flatMap(({ number }) => Effect.all([l1.events(number, number), l1.gasMarket, l1.pendingNonce, l1.turn])),
+    Effect.flatMap(({ number }) => Effect.all([l1.events(number, number, ["StateUpdated"]), l1.gasMarket, l1.pendingNonce, l1.turn])),
     Effect.match({ onSuccess: () => undefined, onFailure: l1Alarm }),
     orSilent({ _tag: "L1Unavailable", reason: `L1 did not answer within ${answerWithin}` })
   )

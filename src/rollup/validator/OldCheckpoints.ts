@@ -38,7 +38,9 @@ export class OldCheckpoints {
     if ((yield* uptime) < this.#triedAt + pause) return
     yield* Effect.logInfo(`reads the checkpoints before batch ${first.number} from L1's logs`)
     const events = (from: number, to: number): Effect.Effect<ReadonlyArray<Certified>, L1Unavailable> =>
-      Effect.map(l1.events(from, to), (all) => all.filter((event) => event._tag === "CheckpointRegistered"))
+      Effect.map(l1.events(from, to, ["CheckpointRegistered"]), (all) => {
+        return all.filter((event) => event._tag === "CheckpointRegistered")
+      })
     const seen = yield* Effect.orElseSucceed(readEvents({ events, latest: l1.latest }, l1.deployedAt, block.number), () => [])
     this.#triedAt = yield* uptime
     yield* store.addAncestors(first, seen)

@@ -13,7 +13,7 @@ import { narrowerThan, widths } from "../../chains/l1/LogWidth.ts"
 /** A day of Ethereum. */
 const windowBlocks = 7_200
 
-/** Anyone can cause events with small payments. Beyond this number, the window gets shorter. */
+/** Strangers can cause some of the events. Beyond this number, the window gets shorter. */
 const mostEvents = 100_000
 
 const mostRequests = 40
@@ -42,6 +42,7 @@ export const advanceWindow = Effect.fnUntraced(function*(
   let to = latest
   let width: number | undefined = widths[0]
   for (let requests = 0; to >= first && width !== undefined && requests < mostRequests; requests++) {
+    if (read.length >= mostEvents) break
     const blocks: number = Math.min(width, to - first + 1)
     const answer = yield* Effect.result(source.events(to - blocks + 1, to))
     if (Result.isSuccess(answer)) {

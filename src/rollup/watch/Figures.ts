@@ -193,7 +193,9 @@ export const proversText = (summary: Summary): string => {
   const window = windowText(summary)
   const active = summary.provers.filter(({ earnedWei, updates }) => earnedWei > 0n || updates > 0).length
   const work = window === undefined ? "their work is unknown, because L1 shows no recent events" : `${active} active in ${window}`
-  return `${summary.registeredProvers} registered; ${work}`
+  const skipped = summary.window?.skippedBlocks
+  const gap = skipped === undefined ? "" : `, without the credits in ${countOf(skipped, "crowded L1 block")}`
+  return `${summary.registeredProvers} registered; ${work}${gap}`
 }
 
 export const proverColumns = (summary: Summary): ReadonlyArray<string> => {

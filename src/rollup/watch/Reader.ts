@@ -11,12 +11,14 @@ import { L1Unavailable } from "../../chains/l1/L1.ts"
 import type { LogSource } from "../../chains/l1/LogDepth.ts"
 import { makeOffice } from "../../chains/l1/Office.ts"
 import { Amount, ask } from "../../chains/l1/viem/Clients.ts"
-import { makeReading } from "../../chains/l1/viem/Reading.ts"
+import { makeReading, paymentsBy } from "../../chains/l1/viem/Reading.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
+import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { only } from "./Activity.ts"
+import { withDeposits } from "./Deposits.ts"
 import { advanceWindow, emptyWindow, type EventWindow } from "./EventWindow.ts"
 import { type PayerEvidence, possiblePayers, presentPayer } from "./Payer.ts"
 import { lastRedundantProofAt } from "./Redundancy.ts"
@@ -64,7 +66,9 @@ export class Reader {
     const emitters = [join.registry, join.vault]
     this.#client = client
     this.#join = join
-    this.#logs = { ...makeReading(client, makeOffice(client, join, ask), emitters), deployedAt: join.block }
+    const { events } = makeReading(client, makeOffice(client, join, ask), emitters)
+    const payments = (range: BlockRange) => paymentsBy(client, join.vault, this.#knownPayers(), range)
+    this.#logs = { events: withDeposits({ events, payments }), deployedAt: join.block }
     this.#options = options
     this.#successor = new SuccessorWatch(client, options.stated)
   }
@@ -155,6 +159,12 @@ export class Reader {
     const registration = { ...decodeGas(receipt), hash, sender: toAddress(receipt.from) }
     this.#registrations = [...this.#registrations.slice(1 - mostSamples), registration]
   })
+
+  /** The newest poster may be a new paying account. */
+  #knownPayers(): ReadonlyArray<Address> {
+    const accounts = [this.#options.payer().named, ...this.#payers, this.#registrations.at(-1)?.sender]
+    return [...new Set(accounts.filter((account) => account !== undefined))]
+  }
 
   async #readAccount(): Promise<Reading["account"]> {
     const stated = this.#options.payer()

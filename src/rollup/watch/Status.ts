@@ -108,7 +108,12 @@ export interface Summary {
   /** All times of the summary are by L1's clock, which shows `time`. */
   readonly l1: { readonly block: number; readonly time: number; readonly baseFeeWei: bigint }
   /** The time whose events all shares and estimates are from. */
-  readonly window: { readonly from: number; readonly to: number } | null
+  readonly window: {
+    readonly from: number
+    readonly to: number
+    /** The number of L1 blocks that had too many logs to read. The provers' earnings lack their credits. */
+    readonly skippedBlocks?: number
+  } | null
   readonly settling: Settling
   readonly progress: Progress
   readonly redundancy: Redundancy

@@ -123,12 +123,20 @@ const runway = (balanceWei: bigint, spent: bigint | null, window: Summary["windo
   return { balanceWei, perDayWei, days: perDayWei === 0n ? null : Number(balanceWei) / Number(perDayWei) }
 }
 
-/** What updates took from a reserve, less what their pots added. Unknown without an update. */
-const drawnFrom = (name: "settlement" | "protocol", events: Events): bigint | null => {
-  if (only(events, "StateUpdated").length === 0) return null
+/**
+ * What updates took from a reserve, less what their pots added. Unknown without an update. An update whose logs were
+ * skipped counts as an average one.
+ */
+const drawnFrom = (name: "settlement" | "protocol", all: Events): bigint | null => {
+  const skips = only(all, "LogsSkipped").filter(({ onlyDeposits }) => name === "protocol" || onlyDeposits !== true)
+  const skipped = new Set(skips.map(({ at }) => at.block))
+  const events = all.filter(({ at }) => !skipped.has(at.block))
+  const known = only(events, "StateUpdated").length
+  if (known === 0) return null
   const taken = only(events, "Released").filter(({ reserve }) => reserve === name)
   const added = only(events, "Reserved").filter(({ lastBlock, reserve }) => reserve === name && lastBlock !== 0)
-  return total(taken) - total(added) - (name === "protocol" ? total(only(events, "Lapsed")) : 0n)
+  const drawn = total(taken) - total(added) - (name === "protocol" ? total(only(events, "Lapsed")) : 0n)
+  return drawn * BigInt(only(all, "StateUpdated").length) / BigInt(known)
 }
 
 /** Counts the blocks that wait, too. By its payments alone, the fund would seem to last longer while no prover settles. */
@@ -158,8 +166,11 @@ const costOf = ({ account, events, samples }: Reading): bigint | null => {
 }
 
 /** A provider may answer for deleted logs with an empty list. So the window begins with the oldest event it shows. */
-const windowOf = ({ events: [oldest], eventsUntil: to }: Reading): Summary["window"] => {
-  return oldest === undefined || timeOf(oldest) >= to ? null : { from: timeOf(oldest), to }
+const windowOf = ({ events, eventsUntil: to }: Reading): Summary["window"] => {
+  const [oldest] = events
+  if (oldest === undefined || timeOf(oldest) >= to) return null
+  const skippedBlocks = only(events, "LogsSkipped").filter(({ onlyDeposits }) => onlyDeposits !== true).length
+  return { from: timeOf(oldest), to, ...skippedBlocks > 0 && { skippedBlocks } }
 }
 
 const governanceOf = ({ governor, pendingGovernor, validatorCount }: WatchedState): Summary["governance"] => ({

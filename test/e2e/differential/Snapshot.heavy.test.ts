@@ -15,7 +15,7 @@ import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { operatorAccount } from "../../../src/devnet/Chain.ts"
 import { l1ChainId } from "../../../src/devnet/DevnetConfig.ts"
 import { findingsOf, noFindings } from "../../../src/chains/l1/view/Findings.ts"
-import { available, unallocated } from "../../../src/domain/contracts/Audit.ts"
+import { booksWith } from "../../../src/domain/contracts/Audit.ts"
 import type { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { step } from "../../../src/domain/contracts/Settlement.ts"
 import { epochOf, multiplierIn, quietSignal } from "../../../src/domain/fees/FeeSignal.ts"
@@ -23,6 +23,8 @@ import type { Address } from "../../../src/domain/Hash.ts"
 import { compile, type Compiled } from "./Compile.ts"
 import { accounts } from "./Draws.ts"
 import { drawHistory } from "./History.ts"
+import { paidFor } from "../../../src/chains/l1/view/ViewCheck.ts"
+import { scarceKinds } from "../../../src/chains/l1/CrowdedBlocks.ts"
 import { parameterSets } from "./Parameters.ts"
 import { connect } from "./Rpc.ts"
 import { genesis, pairs } from "./Setting.ts"
@@ -97,9 +99,8 @@ const used = (state: RollupState, parameters: ProtocolParameters, time: bigint) 
     assignment: assignmentOf(state, parameters),
     leaders: parameters.market?.leadTime && ifLed(state),
     bookings: state.bookings ?? [],
-    fund: books.settlementFund ?? 0n,
     multipliers: [0n, 1n, 2n, 5n].map((later) => multiplierIn(parameters, signal, epochOf(parameters, time) + later)),
-    vault: [unallocated(books), available(books), books.debts, books.redundancyReserve, books.protocolReserve, books.credited - books.claimed],
+    vault: [books.debts, books.credited - books.claimed],
     credit: own.credited - own.claimed
   }
 }
@@ -136,7 +137,7 @@ describe("a view that starts from the contracts' state", () => {
         const findings = (state: RollupState, block) => {
           const head = (state.beyond.at(-1)?.checkpoint ?? state.behind)!.id
           const facts = l1.factsAt(block, { head, withEther: true, withValidatorKeys: true, provers: state.provers.length })
-          return Effect.map(facts, (stored) => findingsOf(state, stored))
+          return Effect.map(facts, (stored) => findingsOf({ ...state, books: booksWith(state.books, stored.vault) }, stored))
         }
 
         const revertBlocks = all.flatMap(({ _tag, at }) => _tag === "CheckpointsReverted" ? [at.block] : [])
@@ -151,9 +152,14 @@ describe("a view that starts from the contracts' state", () => {
           const snapshot = yield* readSnapshot({ l1: { ...l1, events }, ledger: ledgerAfter(before) }, block, beforeDeployment)
           const followed = fold(beforeDeployment, before, account)
           assert.deepStrictEqual(used(snapshot, parameters, block.timestamp), used(followed, parameters, block.timestamp), where)
-          // The vault forgets what it lacked for a substitute's block, so a snapshot counts that as paid (RW-13).
-          if (parameters.market?.assignedBlocks) assert.isTrue(snapshot.own.funded >= paidForBlocks(before), where)
-          else assert.strictEqual(snapshot.own.funded, paidForBlocks(before), where)
+          // So does a view that has skipped all logs but the scarce ones.
+          const read = { _tag: "StateRead", at: { block: number }, contracts: yield* l1.stateAt(block) }
+          const restated = fold(beforeDeployment, [...before.filter(({ _tag }) => scarceKinds.includes(_tag)), read], account)
+          assert.deepStrictEqual(used(restated, parameters, block.timestamp), used(followed, parameters, block.timestamp), where)
+          // The vault forgets what it lacked for a substitute's block, so a view counts that as paid (RW-13).
+          const paid = paidFor(yield* l1.factsAt(block, {}))
+          if (parameters.market?.assignedBlocks) assert.isTrue(paid >= paidForBlocks(before), where)
+          else assert.strictEqual(paid, paidForBlocks(before), where)
           if (hasLogs) assert.deepStrictEqual([snapshot.own.turns, snapshot.updates], [followed.own.turns, followed.updates], where)
           const news = ({ reverts }: RollupState) => reverts.slice(-1).map(({ event, tip }) => [event.generation, event.head, event.tip, tip.hash])
           const isOpen = before.findLast(({ _tag }) => _tag === "CheckpointsReverted" || _tag === "CheckpointRegistered")!._tag === "CheckpointsReverted"
@@ -168,7 +174,7 @@ describe("a view that starts from the contracts' state", () => {
           }
           assert.deepStrictEqual(continued.own.deeds.map(audited), last.own.deeds.filter(({ at }) => at.block > number).map(audited), where)
           assert.deepStrictEqual(yield* findings(continued, end), noFindings, where)
-          for (const state of [followed, snapshot]) assert.deepStrictEqual(yield* findings(state, block), noFindings, where)
+          for (const state of [followed, snapshot, restated]) assert.deepStrictEqual(yield* findings(state, block), noFindings, where)
 
           const cases = {
             "waiting checkpoints after a hand-over": snapshot.beyond.length > 0 && followed.validators.length > 1,

@@ -200,7 +200,7 @@ describe("a rollup with all market rules", () => {
       for (const seen of [snapshot, followed]) {
         assert.deepStrictEqual(assignmentOf(seen, parameters), { order: [4, 1, 2, 3].map((i) => accounts[i]), among: 4 })
         assert.strictEqual(assignmentOf(seen, defaultParameters).among, 0)
-        assert.strictEqual(seen.books.settlementFund, state.vault.settlementFund)
+        assert.strictEqual(seen.books.debts, state.vault.debts.owed)
       }
     }).pipe(Effect.provide(world("audit"))))
 

@@ -6,6 +6,7 @@ import { Effect, Schema } from "effect"
 import { BlockNotFoundError, getAbiItem, type Log, type PublicClient } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../contracts/abi.ts"
+import { passingCrowds } from "../CrowdedBlocks.ts"
 import { addTimes, decodeInTurns } from "../EventDecoder.ts"
 import { type EventSource, makeEventReader, readEvents } from "../EventReader.ts"
 import { type CheckpointRegistered, type L1Event, L1Position, type StateUpdated, type UpdatedInTurn } from "../Events.ts"
@@ -13,7 +14,7 @@ import type { L1Block, L1Unavailable } from "../L1.ts"
 import { logsReach } from "../LogDepth.ts"
 import { makeOffice } from "../Office.ts"
 import { ask, askOptional, unavailable } from "../viem/Clients.ts"
-import { latestBlock } from "../viem/Reading.ts"
+import { blockAt, latestBlock } from "../viem/Reading.ts"
 import type { RollupContracts } from "./Registration.ts"
 import { type L1Client, l1Reader, withL1Client } from "../L1Client.ts"
 
@@ -89,13 +90,15 @@ const firstSince = Effect.fnUntraced(function*(history: History, time: bigint) {
 
 const checkpointRegistered = getAbiItem({ abi: checkpointRegistryAbi, name: "CheckpointRegistered" })
 
+const checkpointsIn = (history: History): EventSource<L1Event> => {
+  const filter = { address: history.deployment.registry, event: checkpointRegistered }
+  return eventsIn(history, (range) => history.client.getLogs({ ...range, ...filter }))
+}
+
 /** Fails unless the providers have all logs from a block on. */
 const requireLogs = Effect.fnUntraced(function*(history: History, from: number, subject: string) {
-  const { client, deployment: { block, registry }, latest } = history
-  const { events } = eventsIn(
-    history,
-    (range) => client.getLogs({ ...range, address: registry, event: checkpointRegistered })
-  )
+  const { deployment: { block }, latest } = history
+  const { events } = checkpointsIn(history)
   const depth = yield* logsReach({ deployedAt: block, events }, from, latest.number)
   if (!depth.isEnough) return yield* new LogsMissing({ subject, oldest: depth.oldest })
 })
@@ -109,7 +112,10 @@ export const checkHistory = (contracts: RollupContracts): Effect.Effect<void, Lo
 
 const day = 24n * 60n * 60n
 
-/** Reads what L1 has credited to a prover in the last `seconds` of L1's time, oldest first (RW-7). */
+/**
+ * Reads what L1 has credited to a prover in the last `seconds` of L1's time, oldest first (RW-7). A `LogsSkipped`
+ * stands for a block with more of its credits than a provider returns.
+ */
 export const readCredits = Effect.fnUntraced(function*(contracts: RollupContracts, account: Address, seconds: number) {
   const history = yield* openHistory(contracts)
   const { client, deployment: { vault: address }, latest } = history
@@ -130,8 +136,12 @@ export const readCredits = Effect.fnUntraced(function*(contracts: RollupContract
     history,
     (range) => client.getLogs({ ...range, address, event, args: { account } }).then((logs) => logs)
   )
-  const found = yield* readEvents(credits, first, latest.number)
-  return found.filter((event) => event._tag === "Credited")
+  const events = passingCrowds({
+    block: (number) => blockAt(client, number),
+    events: (from, to, kinds) => (kinds === undefined ? credits : checkpointsIn(history)).events(from, to)
+  })
+  const found = yield* readEvents({ ...credits, events }, first, latest.number)
+  return found.filter((event) => event._tag === "Credited" || event._tag === "LogsSkipped")
 })
 
 /** The update that proved a block, as L1 shows it. */

@@ -5,7 +5,7 @@ import { Effect, Schema, SchemaIssue } from "effect"
 import { BaseError, createPublicClient, defineChain, type PublicClient, type Transport } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
 import { L1Unavailable, type ProofSystems } from "../L1.ts"
-import { lacksHistory, reasonOf } from "../Providers.ts"
+import { isTooLarge, lacksHistory, reasonOf } from "../Providers.ts"
 
 /** The rollup's contracts. */
 export interface Contracts {
@@ -61,7 +61,8 @@ export class LogsUnusable extends Error {}
 /** Converts what viem throws to the port's error. */
 export const unavailable = (operation: string) => (error: unknown): L1Unavailable => {
   if (error instanceof LogsUnusable) return new L1Unavailable({ operation, reason: error.message, logsUnusable: true })
-  return new L1Unavailable({ operation, reason: shortReason(error), historyMissing: lacksHistory(error) })
+  const causes = { historyMissing: lacksHistory(error), tooLarge: isTooLarge(error) }
+  return new L1Unavailable({ operation, reason: shortReason(error), ...causes })
 }
 
 /** Makes a request with viem. */

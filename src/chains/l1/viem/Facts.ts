@@ -34,7 +34,7 @@ const gettersOf = (options: FactsOptions, { address, bookings }: Office, { head,
   const signal = Getters.gettersOf(feeSignalAbi, options.feeSignal)
   return {
     ...Struct.pick(registry, ["headId", "generation", "floor", "epoch", "stateUpdate", "successor"]),
-    ...Struct.pick(update, ["tip", "revertDueAt", "bookings"]),
+    ...Struct.pick(update, ["tip", "revertDueAt", "bookings", "settledFees"]),
     lines: bookings === undefined ? [] : [Getters.lineGetter(bookings, 0, comparedBookings)],
     ...Struct.pick(vault, ["unallocated", "redundancyReserve", "protocolReserve", "fund"]),
     record: registry.record(head ?? CheckpointId.make(toHex32(0n))),
@@ -70,6 +70,7 @@ class FactsReader {
     return {
       ...Struct.pick(stored, ["tip", "headId", "generation", "floor", "successor", "epoch", "proverCount", "debts"]),
       predecessors,
+      settledFees: stored.settledFees,
       depth: stored.record.depth,
       revertDueAt: stored.revertDueAt === 0n ? null : stored.revertDueAt,
       switchedOn: ids.filter((_, i) => stored.verifiers[i] !== zeroAddress),

@@ -2,10 +2,11 @@
  * The part of the L1 port that reads blocks and the contracts' events.
  */
 import { Effect, Option, Schema } from "effect"
-import { type Block, BlockNotFoundError, type Log, type PublicClient } from "viem"
-import { type Address, Bytes32, toAddress } from "../../../domain/Hash.ts"
-import { addTimes, decodeInTurns } from "../EventDecoder.ts"
-import type { L1Event } from "../Events.ts"
+import { type Block, BlockNotFoundError, formatLog, type Hex, type Log, numberToHex, pad, type PublicClient } from "viem"
+import { type Address, Bytes32 } from "../../../domain/Hash.ts"
+import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import { passingCrowds } from "../CrowdedBlocks.ts"
+import { addTimes, decodeInTurns, topicsOf } from "../EventDecoder.ts"
 import { type L1, type L1Block, L1Unavailable } from "../L1.ts"
 import type { Office } from "../Office.ts"
 import { Amount, ask, askOptional, Count, toNumber, unavailable } from "./Clients.ts"
@@ -50,47 +51,45 @@ export const latestBlock = (client: PublicClient): Effect.Effect<L1Block, L1Unav
 export const finalizedNumber = (client: PublicClient): Effect.Effect<number, L1Unavailable> =>
   ask("eth_getBlockByNumber", async () => toBlock(await client.getBlock({ blockTag: "finalized" })).number)
 
-const blockAt = (client: PublicClient, number: number): Effect.Effect<Option.Option<L1Block>, L1Unavailable> =>
+export const blockAt = (client: PublicClient, number: number): ReturnType<Reading["block"]> =>
   askOptional(
     "eth_getBlockByNumber",
     () => client.getBlock({ blockNumber: BigInt(number) }).then(toBlock),
     BlockNotFoundError
   ).pipe(Effect.map(Option.fromUndefinedOr))
 
-type Logs = Effect.Effect<ReadonlyArray<Log>, L1Unavailable>
-
-const logsOf = (client: PublicClient, address: Array<Address>, from: number, to: number): Logs =>
-  ask("eth_getLogs", () => client.getLogs({ address, fromBlock: BigInt(from), toBlock: BigInt(to) }))
-
-/**
- * Reads the logs of one block from its receipts, for blocks with more logs than the provider returns. Anyone can
- * cause such a block with thousands of small payments to the vault. Receipts have no such limit.
- */
-const logsInReceipts = (client: PublicClient, emitters: ReadonlyArray<Address>, number: number): Logs =>
-  ask("eth_getBlockReceipts", async () => {
-    const receipts = await client.getBlockReceipts({ blockNumber: BigInt(number) })
-    return receipts.flatMap(({ logs }) => logs.filter(({ address }) => emitters.includes(toAddress(address))))
-  })
+type Reading = Pick<L1["Service"], "latest" | "block" | "events">
+type Events = ReturnType<Reading["events"]>
 
 const undecodable = (error: unknown): L1Unavailable => {
   const { operation, reason } = unavailable("eth_getLogs")(error)
   return new L1Unavailable({ operation, reason, logsUnusable: true })
 }
 
-const eventsOf = (
-  client: PublicClient,
-  times: BlockTimes,
-  emitters: Array<Address>,
-  from: number,
-  to: number
-): Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable> => {
-  const logs = logsOf(client, emitters, from, to)
-  // If the receipts fail, too, the failure of the logs says more.
-  const fromReceipts = (error: L1Unavailable) => Effect.mapError(logsInReceipts(client, emitters, from), () => error)
-  return (from < to ? logs : Effect.catch(logs, fromReceipts)).pipe(
-    Effect.flatMap((found) => times.add(client, found)),
+/** The topics are as in `eth_getLogs`: for each position, the values that match. */
+interface LogFilter {
+  readonly address: Array<Address>
+  readonly topics: Array<Array<Hex>>
+}
+
+const eventsOf = (client: PublicClient, times: BlockTimes, filter: LogFilter, from: number, to: number): Events => {
+  const range = { fromBlock: numberToHex(from), toBlock: numberToHex(to) }
+  return ask("eth_getLogs", () => client.request({ method: "eth_getLogs", params: [{ ...filter, ...range }] })).pipe(
+    Effect.flatMap((found) => times.add(client, found.map((log) => formatLog(log)))),
     Effect.flatMap((timed) => Effect.mapError(decodeInTurns(timed), undecodable))
   )
+}
+
+/** What some accounts have paid to the vault. No other account can crowd these logs. */
+export const paymentsBy = (
+  client: PublicClient,
+  vault: Address,
+  accounts: ReadonlyArray<Address>,
+  { from, to }: BlockRange
+): Events => {
+  if (accounts.length === 0) return Effect.succeed([])
+  const topics = [topicsOf(["Funded"]), accounts.map((account) => pad(account))]
+  return eventsOf(client, new BlockTimes(), { address: [vault], topics }, from, to)
 }
 
 /** @param contracts those that emit events, without the state updates, which `office` knows */
@@ -98,23 +97,28 @@ export const makeReading = (
   client: PublicClient,
   office: Office,
   contracts: ReadonlyArray<Address>
-): Pick<L1["Service"], "latest" | "block" | "events"> => {
+): Reading => {
   const times = new BlockTimes()
   /** The state update in office, and the block up to which events were read when it was first seen. */
   let seen = { stateUpdate: office.last(), upTo: -1 }
-  const read = (from: number, to: number) => eventsOf(client, times, [...contracts, ...office.known], from, to)
+  const read: Reading["events"] = (from, to, kinds) => {
+    const filter = { address: [...contracts, ...office.known], topics: [topicsOf(kinds)] }
+    return eventsOf(client, times, filter, from, to)
+  }
+  const block: Reading["block"] = (number) => blockAt(client, number)
+  const events: Reading["events"] = Effect.fnUntraced(function*(from, to, kinds) {
+    // A reorganisation can take back a succession.
+    if (from <= seen.upTo) office.forget()
+    yield* office.checkForReading(client)
+    const found = yield* read(from, to, kinds)
+    const isNew = yield* office.learn(found)
+    if (office.last() !== seen.stateUpdate) seen = { stateUpdate: office.last(), upTo: to }
+    // The events of a new state update were not asked for.
+    return isNew ? yield* read(from, to, kinds) : found
+  })
   return {
     latest: Effect.tap(latestBlock(client), ({ hash, timestamp }) => Effect.sync(() => times.note(hash, timestamp))),
-    block: (number) => blockAt(client, number),
-    events: Effect.fnUntraced(function*(from, to) {
-      // A reorganisation can take back a succession.
-      if (from <= seen.upTo) office.forget()
-      yield* office.checkForReading(client)
-      const found = yield* read(from, to)
-      const isNew = yield* office.learn(found)
-      if (office.last() !== seen.stateUpdate) seen = { stateUpdate: office.last(), upTo: to }
-      // The events of a new state update were not asked for.
-      return isNew ? yield* read(from, to) : found
-    })
+    block,
+    events: passingCrowds({ block, events })
   }
 }

@@ -8,15 +8,16 @@ import type { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { Attempts, pauseAfter } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { l1Alarm } from "../EventReader.ts"
-import type { L1Event } from "../Events.ts"
-import type { L1, L1Unavailable } from "../L1.ts"
-import { afterEvent, beforeDeployment, type RollupState } from "../RollupState.ts"
+import { type L1Event, L1Position, StateRead, unknownTransaction } from "../Events.ts"
+import type { L1, L1Block, L1Unavailable } from "../L1.ts"
+import { afterEvent, beforeDeployment, foldedKinds, type RollupState } from "../RollupState.ts"
 import { explain, type Findings, isClean, noFindings } from "./Findings.ts"
 import { followL1 } from "./Follower.ts"
 import { HeldEvents } from "./HeldEvents.ts"
+import { readAsOf } from "./ReadAsOf.ts"
 import { afterRefutation, type Refutations } from "./Rereading.ts"
 import type { ViewBase } from "./ViewBase.ts"
-import { type Compared, comparedWithin, type Reading, type Verdict, type ViewCheck } from "./ViewCheck.ts"
+import { awaitsPayment, type Compared, comparedWithin, type Reading, type Verdict, type ViewCheck } from "./ViewCheck.ts"
 
 export interface FollowerParts {
   readonly l1: L1["Service"]
@@ -45,6 +46,23 @@ const loggedRefutations = 4
 const source = "the events"
 
 const contradiction = (text: string): Findings => ({ ...noFindings, contradictions: [text] })
+
+/** Reads the contracts' state at the latest block, if logs were skipped. No provider may have that of an older one. */
+const restatement = Effect.fnUntraced(function*(
+  l1: L1["Service"],
+  { skippedAt }: RollupState,
+  latest: L1Block
+): Effect.fn.Return<ReadonlyArray<StateRead>, L1Unavailable> {
+  if (skippedAt === undefined || l1.stateAt === undefined) return []
+  const contracts = yield* readAsOf(l1, latest, l1.stateAt(latest))
+  const { hash: blockHash, number: block, timestamp } = latest
+  yield* Effect.logWarning(
+    `L1 block ${skippedAt} has too many logs of the rollup to read. Provers, credits and debts are taken from the ` +
+      `contracts' state at block ${block}, so totals of earnings may lack some credits`
+  )
+  const at = new L1Position({ block, blockHash, timestamp, transaction: unknownTransaction })
+  return [new StateRead({ at, contracts })]
+})
 
 export class CheckedFollower {
   /** How often events have come late or were read again, and how often L1 has replaced blocks. */
@@ -87,6 +105,8 @@ export class CheckedFollower {
         ...base.begin(this.#refutations?.origin ?? "base"),
         initial: beforeDeployment,
         step: (state, event) => afterEvent(state, event, l1.account),
+        kinds: foldedKinds,
+        complete: (state, latest) => restatement(l1, state, latest),
         publish: (state, block, history) => {
           unusableSince = undefined
           return Effect.asVoid(Queue.offer(readings, { ...history, state, block }))
@@ -130,8 +150,9 @@ export class CheckedFollower {
           `and the contracts should be there since block ${l1.deployedAt}`
         yield* alarms.observe(source, { _tag: "L1Unreadable", failure })
       }
-      const unchanged = check.isUnchanged(reading) ? { state, block, findings: noFindings } : undefined
-      if (unchanged !== undefined && this.#refutations === undefined && !(yield* check.isDue(reading))) {
+      const unchanged = check.unchanged(reading)
+      const isQuiet = unchanged !== undefined && this.#refutations === undefined && !awaitsPayment(unchanged)
+      if (isQuiet && !(yield* check.isDue(reading))) {
         if (isNew) yield* this.#publish(unchanged, null)
         return "unchanged"
       }

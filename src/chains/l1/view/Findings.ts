@@ -12,7 +12,7 @@
  * falsely reports a verifier as disabled, or hides such a report while the program runs.
  */
 import type { BlockNumber } from "../../../domain/Amount.ts"
-import { compareBalances, compareEther, type Difference, explainDifference, type VaultBalances } from "../../../domain/contracts/Audit.ts"
+import { type Books, compareBalances, compareEther, type Difference, explainDifference, type VaultBalances } from "../../../domain/contracts/Audit.ts"
 import type { Booking } from "../../../domain/contracts/Bookings.ts"
 import { decayedMultiplier } from "../../../domain/fees/FeeSignal.ts"
 import { signalOne } from "../../../domain/Block.ts"
@@ -27,7 +27,7 @@ type Compared = "tip" | "headId" | "generation" | "floor" | "revertDueAt" | "pre
 export const comparedBookings = 8
 
 /** What one request reads from the contracts. The optional values cost more, so they come only on demand. */
-export interface Facts extends Pick<ContractState, Compared> {
+export interface Facts extends Pick<ContractState, Compared | "settledFees"> {
   /** The number of checkpoints between genesis and the one that was asked for. */
   readonly depth: number
   readonly epoch: bigint
@@ -159,7 +159,11 @@ const contradictionsOf = (state: RollupState, facts: Facts, earlier: Facts | und
 }
 
 /** Without facts, it finds only a missing deployment. Certificates are verified elsewhere. */
-export const findingsOf = (state: RollupState, facts: Facts | undefined, earlier?: Facts): Findings => {
+export const findingsOf = (
+  state: RollupState & { readonly books: Books },
+  facts: Facts | undefined,
+  earlier?: Facts
+): Findings => {
   if (state.tip === null) return { ...noFindings, contradictions: inconsistenciesOf(state) }
   if (facts === undefined) return noFindings
   const { books, own } = state

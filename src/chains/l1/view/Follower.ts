@@ -5,11 +5,11 @@ import { Array, Context, type Duration, Effect, Option } from "effect"
 import { Attempts } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { type EventReader, l1Alarm, makeEventReader, untilAnswered } from "../EventReader.ts"
-import type { L1Event } from "../Events.ts"
+import type { EventKind, L1Event } from "../Events.ts"
 import { L1, type L1Block, L1Unavailable } from "../L1.ts"
 import { narrowerThan } from "../LogWidth.ts"
 import { PollPace } from "./PollPace.ts"
-import { blocksOf, type EventBlock, fold, type FoldedBlock, isAmong, merge } from "./RecentBlocks.ts"
+import { blocksOf, type EventBlock, fold, type FoldedBlock, isAmong, isSkipped, merge } from "./RecentBlocks.ts"
 
 /** How often to ask for the latest L1 block. By default, the requests follow L1's slots (`PollPace.ts`). */
 export const L1PollInterval = Context.Reference<Duration.Input | undefined>("lignum/L1PollInterval", {
@@ -52,6 +52,10 @@ export interface FollowerOptions<S> {
   readonly initial: S
   /** Returns a new state. States are immutable. */
   readonly step: (state: S, event: L1Event) => S
+  /** The events that `step` needs. Default: all. */
+  readonly kinds?: ReadonlyArray<EventKind>
+  /** Returns events to fold after those of the latest block, which make up for skipped logs. */
+  readonly complete?: (state: S, latest: L1Block) => Effect.Effect<ReadonlyArray<L1Event>, L1Unavailable>
   /** Receives the state as of the latest L1 block, each time a new block or a late event has been read. */
   readonly publish: (state: S, block: L1Block, history: History<S>) => Effect.Effect<void>
   /** Is told before `publish` that an earlier answer of the provider lacked events. */
@@ -107,7 +111,7 @@ class Follower<S> {
   constructor(l1: L1["Service"], options: FollowerOptions<S>) {
     const { onUnusableLogs = () => Effect.void } = options
     const report = (error: L1Unavailable) => error.logsUnusable === true ? onUnusableLogs(error) : Effect.void
-    this.#l1 = { ...l1, events: (from, to) => Effect.tapError(l1.events(from, to), report) }
+    this.#l1 = { ...l1, events: (from, to) => Effect.tapError(l1.events(from, to, options.kinds), report) }
     this.#options = options
     this.#reader = makeEventReader(this.#l1)
     this.#deployment = { upTo: l1.deployedAt - 1, anchor: null, state: options.initial }
@@ -228,8 +232,12 @@ class Follower<S> {
   /** Reads the next final blocks that have events. It is the last chance for a late event. */
   #readFinal(final: number) {
     return Effect.gen({ self: this }, function*() {
-      const [from, known] = [this.#base.upTo + 1, Math.min(this.#upTo, final)]
-      const { events, upTo } = yield* this.#reader.read(from, final).pipe(
+      const from = this.#base.upTo + 1
+      const skipped = this.#tail.find(isSkipped)
+      if (skipped?.number === from) return { blocks: [skipped], upTo: from }
+      const last = Math.min(final, (skipped?.number ?? Infinity) - 1)
+      const known = Math.min(this.#upTo, last)
+      const { events, upTo } = yield* this.#reader.read(from, last).pipe(
         // A provider that has pruned these blocks has nothing to add to their first reading.
         Effect.catch((error) => known >= from ? Effect.succeed({ events: [], upTo: known }) : Effect.fail(error))
       )
@@ -253,8 +261,21 @@ class Follower<S> {
       const blocks = merge(known, read)
       if (blocks.length === this.#tail.length && blocks.every((block, i) => block === this.#tail[i])) return false
       if (blocks.some((block, i) => block.number <= this.#upTo && block !== this.#tail[i])) this.#options.onLateEvents?.()
-      this.#tail = fold(this.#base.state, this.#options.step, blocks, this.#tail)
+      this.#tail = yield* this.#completed(fold(this.#base.state, this.#options.step, blocks, this.#tail), latest)
       return true
+    })
+  }
+
+  #completed(
+    folded: ReadonlyArray<FoldedBlock<S>>,
+    latest: L1Block
+  ): Effect.Effect<ReadonlyArray<FoldedBlock<S>>, L1Unavailable> {
+    const { complete = () => Effect.succeed([]), step } = this.#options
+    const head = folded.at(-1)!
+    return Effect.map(complete(head.state, latest), (added) => {
+      if (added.length === 0) return folded
+      const state = added.reduce((before, event) => step(before, event), head.state)
+      return folded.with(-1, { ...head, events: [...head.events, ...added], state })
     })
   }
 
@@ -272,7 +293,8 @@ class Follower<S> {
 
   /** Reports providers that keep answering without any event, although the range is known to have some. */
   #watchOmission(found: ReadonlyArray<L1Event>, from: number): Effect.Effect<void> {
-    const known = this.#tail.find(({ events, number }) => number >= from && events.length > 0)
+    const isLog = ({ _tag }: L1Event): boolean => _tag !== "StateRead"
+    const known = this.#tail.find(({ events, number }) => number >= from && events.some(isLog))
     this.#omitted = found.length > 0 ? undefined : known?.number ?? this.#omitted
     if (this.#omitted === undefined) return this.#omission.ended
     return this.#omission.failed(unusable("eth_getLogs", `the L1 providers have left out events of block ${this.#omitted}, which they showed before`))
@@ -283,7 +305,9 @@ class Follower<S> {
       const next = this.#upTo + 1
       if (latest.number >= this.#overlap.until) this.#overlap = { blocks: overlap.most, until: 0 }
       const { blocks } = this.#overlap
-      const from = Math.max(this.#base.upTo + 1, Math.min(latest.number + 1 - blocks, next - Math.ceil(blocks / 4)))
+      // A crowded block would make the whole request fail.
+      const oldest = (this.#tail.findLast(isSkipped)?.number ?? this.#base.upTo) + 1
+      const from = Math.max(oldest, Math.min(latest.number + 1 - blocks, next - Math.ceil(blocks / 4)))
       if (from < next) {
         const found = yield* Effect.option(this.#l1.events(from, latest.number))
         if (Option.isSome(found)) return yield* Effect.as(this.#watchOmission(found.value, from), found.value)
@@ -301,7 +325,8 @@ class Follower<S> {
  * hashes. After a reorganisation it resumes from the newest state whose block is still on the chain.
  *
  * A provider that has not got a new block yet may answer without its logs, and without an error. So each request for a new block also covers
- * the blocks before it, which costs no further request. All blocks are read once more when they are final.
+ * the blocks before it, which costs no further request. All blocks are read once more when they are final,
+ * except crowded ones.
  */
 export const followL1 = Effect.fnUntraced(function*<S>(options: FollowerOptions<S>): Effect.fn.Return<never, never, L1> {
   const l1 = yield* L1

@@ -35,6 +35,8 @@ export const merge = (known: ReadonlyArray<EventBlock>, read: ReadonlyArray<Even
   return [...merged.values()].sort((a, b) => a.number - b.number)
 }
 
+export const isSkipped = ({ events }: EventBlock): boolean => events[0]?._tag === "LogsSkipped"
+
 export const isAmong = (blocks: ReadonlyArray<EventBlock>, { hash }: EventBlock): boolean => {
   return blocks.some((block) => block.hash === hash)
 }

@@ -4,19 +4,20 @@
  * L1 stores only the hashes of waiting checkpoints, so their content comes from recent logs or from the ledger. Their
  * certificates are not verified again, because L1 no longer has former validators' keys.
  */
-import { Array, Effect, Option } from "effect"
+import { Array, Effect, Result } from "effect"
 import { max } from "effect/BigInt"
 import { signalOne } from "../../../domain/Block.ts"
 import type { Checkpoint } from "../../../domain/Checkpoint.ts"
-import type { Books, VaultBalances } from "../../../domain/contracts/Audit.ts"
-import { type Address, type CheckpointId, toHex32, TransactionHash } from "../../../domain/Hash.ts"
+import type { Address, CheckpointId } from "../../../domain/Hash.ts"
 import type { LedgerSource, LedgerUnavailable } from "../../ledger/LedgerSource.ts"
 import type { ContractState } from "./ContractState.ts"
-import { CheckpointsReverted, type L1Event, L1Position, type StateUpdated } from "../Events.ts"
+import { CheckpointsReverted, type L1Event, L1Position, type StateUpdated, unknownTransaction } from "../Events.ts"
+import { scarceKinds } from "../CrowdedBlocks.ts"
 import type { L1, L1Block, L1Unavailable } from "../L1.ts"
 import { narrowerThan } from "../LogWidth.ts"
 import { askAny } from "../../ledger/Failover.ts"
 import { type CheckpointUnknown, endsWithRevert, findLiveChain, type LiveChain } from "./LiveChain.ts"
+import { restated } from "./Restatement.ts"
 import { kept, type RedundancyTurn, type RollupState, type SeenRevert, type SeenUpdate } from "../RollupState.ts"
 
 export interface SnapshotSources {
@@ -27,18 +28,25 @@ export interface SnapshotSources {
 /** The seconds of an L1 block, and the fewest and most blocks whose events a snapshot looks at. */
 const recent = { slot: 12, fewest: 128, most: 2_000 }
 
-/** The events of one redundancy window up to a block, or as many of the newest as the provider gives. */
+/**
+ * The events of one redundancy window up to a block, or as many of the newest as the provider gives. The credits are
+ * given up first, so that a crowd hides no turn or petition.
+ */
 const recentEvents = Effect.fnUntraced(function*(
   { deployedAt, events }: SnapshotSources["l1"],
   { number }: L1Block,
   { redundancyWindow }: ContractState
-): Effect.fn.Return<ReadonlyArray<L1Event>> {
+): Effect.fn.Return<ReadonlyArray<L1Event>, L1Unavailable> {
   const wanted = Math.min(Math.max(Math.ceil(redundancyWindow / recent.slot), recent.fewest), recent.most)
-  for (let blocks: number | undefined = wanted + 1; blocks !== undefined; blocks = narrowerThan(blocks)) {
-    const found = yield* Effect.option(events(Math.max(number - blocks + 1, deployedAt), number))
-    if (Option.isSome(found)) return found.value
+  for (let blocks: number | undefined = wanted + 1;;) {
+    const from = Math.max(number - blocks + 1, deployedAt)
+    const scarce = yield* Effect.result(events(from, number, scarceKinds))
+    if (Result.isSuccess(scarce)) {
+      return yield* Effect.orElseSucceed(events(from, number, [...scarceKinds, "Credited"]), () => scarce.success)
+    }
+    blocks = narrowerThan(blocks)
+    if (blocks === undefined) return scarce.failure.historyMissing === true ? [] : yield* scarce.failure
   }
-  return []
 })
 
 /** The first checkpoint that continues an update. The update may name more than it needs. */
@@ -91,7 +99,7 @@ const openReverts = (block: L1Block, contracts: ContractState, { reverted }: Liv
     block: block.number,
     blockHash: block.hash,
     timestamp: block.timestamp,
-    transaction: TransactionHash.make(toHex32(0n))
+    transaction: unknownTransaction
   })
   const event = new CheckpointsReverted({ at, generation, head: headId, headNumber: head.number, tip: floor })
   return [{ event, tip, oldest: reverted }]
@@ -103,29 +111,6 @@ const isPetitionedIn = (events: ReadonlyArray<L1Event>): boolean =>
 /** An epoch without a quorum has the multiplier that a quorum in the epoch before could have left (FM-3). */
 const raiseOf = ({ epoch, multiplier, raised }: ContractState["signal"]): RollupState["raise"] =>
   raised ? { epoch, multiplier } : multiplier === signalOne ? null : { epoch: epoch - 1n, multiplier }
-
-/**
- * Books that explain the vault's balances. No getter has the sum of all credits, so all other
- * ether counts as credited. If that does not even cover this account, the audit finds the shortfall.
- */
-const booksOf = (vault: VaultBalances, debts: bigint, { claimed }: Books): Books => {
-  const { balance, credit, protocolReserve, redundancyReserve, settlementFund = 0n, unallocated } = vault
-  const uncredited = unallocated + redundancyReserve + protocolReserve + settlementFund
-  const credited = claimed + max(balance - uncredited, credit)
-  const books = { funded: credited + uncredited, credited, claimed, debts, redundancyReserve, protocolReserve }
-  return settlementFund === 0n ? books : { ...books, settlementFund }
-}
-
-/** The account's totals go on from earlier ones. What it earned and claimed in between is not known. */
-const ownOf = ({ debts, settledFees, vault }: ContractState, before: RollupState["own"]) => {
-  const credited = max(before.credited, before.claimed + vault.credit)
-  // Each wei that was paid for blocks is unallocated, or has paid the fees of a settled block.
-  // Fees that the vault lacked for a substitute's block count as paid: it records no debt for them (RW-13).
-  const funded = vault.unallocated + settledFees - debts
-  const { deeds, refunded = 0n, unclassified = 0n } = before
-  const kinds = { refunded, unclassified: unclassified + credited - before.credited }
-  return { funded, payment: null, credited, ...kinds, claimed: credited - vault.credit, deeds }
-}
 
 /**
  * Reads the state as of a block.
@@ -146,7 +131,9 @@ export const readSnapshot = Effect.fnUntraced(function*(
   const { generation, head, inOfficeSince, validators } = contracts
   const updates = updatesIn(events, chain, l1.account)
   const { dead } = before.counts
+  const { own, ...stored } = restated(contracts, before)
   return {
+    ...stored,
     snapshotAt: block.number,
     tip: contracts.tip,
     behind: chain.behind,
@@ -171,14 +158,10 @@ export const readSnapshot = Effect.fnUntraced(function*(
     },
     updates: updates.slice(-kept),
     reverts: openReverts(block, contracts, chain),
-    provers: contracts.provers,
-    assignees: contracts.assignees,
-    ...contracts.bookings.length > 0 ? { bookings: contracts.bookings } : {},
     raise: raiseOf(contracts.signal),
     ...isPetitionedIn(events) ? { isPetitioned: true } : {},
-    books: booksOf(contracts.vault, contracts.debts, before.books),
     short: before.short,
-    own: { ...ownOf(contracts, before.own), turns: turnsIn(events, l1.account).slice(-kept) },
+    own: { ...own, turns: turnsIn(events, l1.account).slice(-kept) },
     turn: null
   }
 })

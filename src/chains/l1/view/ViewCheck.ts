@@ -6,9 +6,10 @@
  * is a few blocks older. If that one agrees, it is the newest block that can be believed. If not, the logs are refuted.
  */
 import { Duration, Effect, Option } from "effect"
+import { type Books, booksWith, emptyBooks } from "../../../domain/contracts/Audit.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import type { L1, L1Block, L1Unavailable } from "../L1.ts"
-import type { RollupState } from "../RollupState.ts"
+import { exactSince, type RollupState } from "../RollupState.ts"
 import type { Uncertified } from "./Certificates.ts"
 import { type Facts, type Findings, findingsOf, isClean } from "./Findings.ts"
 import type { History } from "./Follower.ts"
@@ -23,6 +24,10 @@ export interface Reading extends History<RollupState> {
 export interface Compared {
   readonly state: RollupState
   readonly block: L1Block
+  /** The fold's books, with the balances that the vault stores. */
+  readonly books: Books
+  /** What any account has paid to the vault for blocks, in wei. */
+  readonly paid: bigint
   readonly findings: Findings
 }
 
@@ -51,11 +56,19 @@ const patience = { withOlder: 5_000, alone: 45_000 }
 const stateAt = ({ base, recent }: Reading, block: number): RollupState | undefined =>
   block < base.upTo ? undefined : (recent.findLast(({ number }) => number <= block) ?? base).state
 
+/** The view reads no event of a payment. So it asks for the vault's balances at each block while one is due. */
+export const awaitsPayment = ({ paid, state }: Compared): boolean => {
+  return paid < (state.beyond.at(-1)?.checkpoint.totalProverFees ?? 0n)
+}
+
+/** Each wei is unallocated, or has paid the fees of a settled block. A substitute's block leaves no debt (RW-13). */
+export const paidFor = ({ debts, settledFees, vault }: Facts): bigint => vault.unallocated + settledFees - debts
+
 export class ViewCheck {
   readonly #l1: L1["Service"]
   readonly #uncertified: Uncertified
-  /** The last state that agreed. */
-  #agreed: RollupState | undefined
+  /** The last comparison that agreed. */
+  #agreed: Compared | undefined
   /** The last facts that the logs did not contradict. */
   #facts: Facts | undefined
   /** The last block at which the vault's ether agreed, too, and when that was. */
@@ -68,9 +81,9 @@ export class ViewCheck {
     this.#uncertified = uncertified
   }
 
-  /** Whether a reading has no events that the last comparison lacked. */
-  isUnchanged({ state }: Reading): boolean {
-    return state === this.#agreed && this.#dispute === undefined
+  /** The last comparison, as of a reading's block, if the reading has no events that it lacked. */
+  unchanged({ block, state }: Reading): Compared | undefined {
+    return state === this.#agreed?.state && this.#dispute === undefined ? { ...this.#agreed, block } : undefined
   }
 
   /** Whether it is time to look for events that the logs lack. */
@@ -86,10 +99,10 @@ export class ViewCheck {
     Effect.gen({ self: this }, function*() {
       const { block, state } = reading
       const isFull = yield* this.isDue(reading)
-      const newest = yield* this.#compare(state, block, isFull)
+      const newest = yield* this.#compare(reading, state, block, isFull)
       const now = yield* uptime
       if (isClean(newest.findings)) {
-        this.#agreed = state
+        this.#agreed = newest
         this.#dispute = undefined
         if (isFull) this.#full = { block: block.number, at: now }
         return { newest, isRefuted: false }
@@ -122,26 +135,49 @@ export class ViewCheck {
 
   #compareAt(reading: Reading, number: number): Effect.Effect<Compared | undefined> {
     const state = stateAt(reading, number)
-    if (state === undefined || state.tip === null) return Effect.undefined
+    if (state === undefined || state.tip === null || state.skippedAt !== undefined) return Effect.undefined
     return this.#l1.block(number).pipe(
       Effect.flatMap(Effect.fromOption),
-      Effect.flatMap((block) => this.#compare(state, block, true)),
+      Effect.flatMap((block) => this.#compare(reading, state, block, true)),
       Effect.orElseSucceed(() => undefined)
     )
   }
 
-  #compare(state: RollupState, block: L1Block, isFull: boolean): Effect.Effect<Compared, L1Unavailable> {
+  /**
+   * Deposits are not read, so the books count whatever explains the vault's balances. But their sum cannot fall. If it
+   * has, the logs lack credits, or the vault has lost money. The reading must still cover the earlier block.
+   */
+  #booksAt(reading: Reading, state: RollupState, block: L1Block, facts: Facts): Effect.Effect<Books, L1Unavailable> {
+    const books = booksWith(state.books, facts.vault)
+    const agreed = this.#agreed
+    const earlier = agreed && agreed.block.number <= block.number ? stateAt(reading, agreed.block.number) : undefined
+    if (agreed === undefined || earlier === undefined || exactSince(earlier) !== exactSince(state)) {
+      return Effect.succeed(books)
+    }
+    const funded = agreed.books.funded - agreed.books.credited + earlier.books.credited
+    if (funded <= books.funded || earlier.skippedAt !== undefined) return Effect.succeed(books)
+    return Effect.map(this.#isOnChain(agreed.block), (isOnChain) => isOnChain ? { ...books, funded } : books)
+  }
+
+  #compare(
+    reading: Reading,
+    state: RollupState,
+    block: L1Block,
+    isFull: boolean
+  ): Effect.Effect<Compared, L1Unavailable> {
     return Effect.gen({ self: this }, function*() {
+      const agreed = this.#agreed?.state
       const facts = yield* this.#l1.factsAt?.(block, {
         head: (state.beyond.at(-1)?.checkpoint ?? state.behind)?.id,
         withEther: isFull,
-        withValidatorKeys: state.validators.at(-1) !== this.#agreed?.validators.at(-1),
-        provers: isFull || state.provers.join() !== this.#agreed?.provers.join() ? state.provers.length : undefined
+        withValidatorKeys: state.validators.at(-1) !== agreed?.validators.at(-1),
+        provers: isFull || state.provers.join() !== agreed?.provers.join() ? state.provers.length : undefined
       }) ?? Effect.undefined
-      const findings = findingsOf(state, facts, this.#facts)
+      const books = facts ? yield* this.#booksAt(reading, state, block, facts) : { ...emptyBooks, ...state.books }
+      const findings = findingsOf({ ...state, books }, facts, this.#facts)
       if (findings.contradictions.length === 0) this.#facts = facts
       const uncertified = findings.contradictions.length > 0 ? [] : yield* this.#uncertified(state)
-      return { state, block, findings: { ...findings, uncertified } }
+      return { state, block, books, paid: facts ? paidFor(facts) : 0n, findings: { ...findings, uncertified } }
     })
   }
 }

@@ -14,7 +14,7 @@ import { deploymentWidth, logsReach } from "../LogDepth.ts"
 import { widths } from "../LogWidth.ts"
 import type { Origin } from "./Rereading.ts"
 import { readSnapshot, type SnapshotSources } from "./RollupSnapshot.ts"
-import type { RollupState } from "../RollupState.ts"
+import { exactSince, type RollupState } from "../RollupState.ts"
 
 type Port = L1["Service"]
 type Start = Mark<RollupState>
@@ -45,8 +45,8 @@ const showsEventsOf = ({ events }: Port, block: number): Effect.Effect<boolean> 
 /** Whether the provider has all events after a state. */
 const hasEventsAfter = (l1: Port, { anchor, state }: Start, latest: L1Block): Effect.Effect<boolean> => {
   if (anchor === null || state.tip === null) return Effect.map(deploymentRange(l1, latest), (width) => width > 0)
-  // An anchor is the last block that had events, unless it is the block of a snapshot.
-  const known = anchor.number === state.snapshotAt ? state.updates.at(-1)?.event.at.block : anchor.number
+  // An anchor is the last block that had events, unless the contracts' state was read there.
+  const known = anchor.number === exactSince(state) ? state.updates.at(-1)?.event.at.block : anchor.number
   if (known !== undefined) return showsEventsOf(l1, known)
   const reach = logsReach(l1, anchor.number, latest.number)
   return Effect.match(reach, { onFailure: () => false, onSuccess: ({ isEnough }) => isEnough })

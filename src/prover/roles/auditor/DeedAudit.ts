@@ -10,10 +10,27 @@ import { type CreditLine, mergersAfterOverlap, raceTerms, turnTerms, updateCredi
 import type { Deed } from "../../../chains/l1/RollupState.ts"
 import type { ExpectedCredit } from "../../store/Store.ts"
 
+/** What the vault had for an update's pots, bonuses and refund, in wei. */
+export interface VaultFound {
+  readonly unallocated: bigint
+  readonly protocolReserve: bigint
+  readonly settlementFund: bigint
+}
+
 export interface DeedRules {
   readonly parameters: ProtocolParameters
   readonly account: Address
+  /** Default: what the deed states, or else enough for every payment. */
+  readonly vault?: VaultFound | undefined
 }
+
+/** A quarter of the most that the vault can hold. */
+const enough = 2n ** 78n
+
+const vaultOf = ({ protocolReserve, settlementFund = 0n, unallocated }: NonNullable<Deed["update"]>): VaultFound =>
+  unallocated === undefined || protocolReserve === undefined
+    ? { unallocated: enough, protocolReserve: enough, settlementFund: enough }
+    : { unallocated, protocolReserve, settlementFund }
 
 /** The blocks for which the transaction should be paid. Blocks that an earlier update had proven are excluded (ST-1). */
 export const paidBlocks = ({ update }: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlySet<number> =>
@@ -32,7 +49,7 @@ const paidMergers = (deed: Deed, expected: ReadonlyArray<ExpectedCredit>): Reado
 }
 
 /** The credits that the rules demand for a transaction, given L1's state when it was executed. */
-const dueOf = ({ account, parameters }: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<CreditLine> => {
+const dueOf = ({ account, parameters, vault }: DeedRules, deed: Deed, expected: ReadonlyArray<ExpectedCredit>): ReadonlyArray<CreditLine> => {
   const { at, update } = deed
   if (update === null) return expected
   const terms = update.holder === null
@@ -49,9 +66,7 @@ const dueOf = ({ account, parameters }: DeedRules, deed: Deed, expected: Readonl
     settledAt: at.timestamp,
     baseFee: update.baseFee,
     checkpoints: update.checkpoints,
-    unallocated: update.unallocated,
-    protocolReserve: update.protocolReserve,
-    settlementFund: update.settlementFund,
+    ...vault ?? vaultOf(update),
     updatedAt: update.updatedAt,
     system: update.system,
     topUpLimit: update.topUpLimit,

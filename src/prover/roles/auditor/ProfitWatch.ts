@@ -3,6 +3,7 @@
  */
 import { Effect, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
+import { exactSince } from "../../../chains/l1/RollupState.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import type { Profit, Totals } from "../../../domain/outbox/Profit.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
@@ -17,8 +18,9 @@ export const watchProfit = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, never, L1 | Outbox | RollupView | Store> {
   const { account, registry, sender } = yield* L1
   const [outbox, view, store] = [yield* Outbox, yield* RollupView, yield* Store]
-  const totalsOf = ({ own: { claimed, credited }, snapshotAt }: Rollup): Totals => {
-    return { owner: `${registry} ${account} ${sender}`, snapshotAt: snapshotAt ?? null, credited, claimed }
+  const totalsOf = (seen: Rollup): Totals => {
+    const { claimed, credited } = seen.own
+    return { owner: `${registry} ${account} ${sender}`, snapshotAt: exactSince(seen) ?? null, credited, claimed }
   }
   const credits = Stream.changes(Stream.map(view.changes, totalsOf))
   const payments = Stream.changesWith(outbox.changes, (before, now) => before.lastEnded === now.lastEnded)

@@ -19,7 +19,8 @@ import type { RoleTransport } from "../../rpc/RoleTransport.ts"
 import { type ExpectedCredit, Store } from "../../store/Store.ts"
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
-import { auditDeed, paidBlocks } from "./DeedAudit.ts"
+import { paidBlocks } from "./DeedAudit.ts"
+import { makeDeedCheck } from "./DeedCheck.ts"
 import { makeIsFinal } from "./Finality.ts"
 import { watchFund } from "./FundWatch.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
@@ -29,7 +30,7 @@ import { vaultShort } from "./VaultShort.ts"
 import { watchProfit } from "./ProfitWatch.ts"
 import { pruneBehind } from "./Retention.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
-import { parametersOfDeed } from "../../../chains/l1/RulesInOffice.ts"
+import { exactSince } from "../../../chains/l1/RollupState.ts"
 import type { Fence } from "../../store/Fence.ts"
 import { SettlerOptions } from "../settler/Settler.ts"
 
@@ -120,6 +121,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       /** What the last audit found in this node's transactions. */
       let lastFound: ReadonlyArray<Difference> = []
 
+      const differencesIn = makeDeedCheck(l1, parameters)
+
       /** Compares the credits of this node's transactions with the rules, and finishes the audit of transactions that L1 can no longer drop. */
       const auditDeeds = Effect.fnUntraced(function*(seen: Rollup, expected: ReadonlyMap<string, ReadonlyArray<ExpectedCredit>>) {
         const { block, own: { deeds } } = seen
@@ -129,15 +132,14 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
         for (const deed of deeds) {
           const credits = expected.get(deed.at.transaction)
           if (credits === undefined) continue
-          const possible = isL1Silent ? Option.none() : yield* Effect.option(parametersOfDeed(l1, seen, parameters, deed))
-          if (Option.isNone(possible)) {
+          const audited = isL1Silent ? Option.none() : yield* Effect.option(differencesIn(seen, deed, credits))
+          if (Option.isNone(audited)) {
             // Without the rules, no alarm begins and none ends.
             isL1Silent = true
             all.push(...lastFound.filter((each) => each._tag === "Reward" && each.transaction === deed.at.transaction))
             continue
           }
-          const audits = possible.value.map((each) => auditDeed({ parameters: each, account: l1.account }, deed, credits))
-          const differences = audits.reduce((fewest, each) => each.length <= fewest.length ? each : fewest)
+          const differences = audited.value
           checkedBlocks += paidBlocks(deed, credits).size
           all.push(...differences)
           if (differences.length === 0 && (yield* isFinal(deed.at.block, block.number))) {
@@ -178,7 +180,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
         const deeds = yield* auditDeeds(seen, expected)
         const differences = [...seen.differences, ...deeds.differences]
         yield* alarms.observe("the audit", differences.length === 0 ? undefined : { _tag: "MoneyDiffers", differences })
-        const { books, own: { claimed, credited, refunded = 0n, unclassified = 0n }, short, snapshotAt } = seen
+        const { books, own: { claimed, credited, refunded = 0n, unclassified = 0n }, short } = seen
+        const snapshotAt = exactSince(seen)
         const kinds = hasFund(parameters) ? { earned: credited - refunded - unclassified, refunded } : {}
         const totals = { credited, claimable: credited - claimed, claimed, ...(snapshotAt === undefined ? {} : { snapshotAt }) }
         yield* SubscriptionRef.set(

@@ -172,9 +172,9 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
 
   const startPoster = program(
     "post",
-    Effect.fnUntraced(function*(url, memory) {
+    Effect.fnUntraced(function*(url, memory, posting = {}) {
       const account = l1Accounts.sequencer
-      const settings = { ...join.rollup, deployment, url, account, validators: Effect.succeed(join.validators) }
+      const settings = { ...posting, ...join.rollup, deployment, url, account, validators: Effect.succeed(join.validators) }
       const view = yield* buildWith(layerView(settings, account), memory)
       yield* Effect.forkScoped(Effect.provideContext(postFrom(layerGatherer(settings), settings), view))
     })

@@ -60,7 +60,9 @@ export const behind = (profile: Profile, sound: Ask, head: Head): Ask => {
       const own = ownAnswer(profile, request, now - since < profile.lag ? number - 1 : number)
       if (own !== undefined) return answerWith(own)
       if (request.method === "eth_call" || request.method === "eth_estimateGas") return sound(execution(profile, request))
-      return Effect.mapError(sound(request), inWordsOf(profile))
+      const { more, most = Infinity } = request.method === "eth_getLogs" && profile.results || {}
+      const answer = Effect.mapError(sound(request), inWordsOf(profile))
+      return Effect.flatMap(answer, (found) => found?.length > most ? answerWith(more) : Effect.succeed(found))
     })
   return profile.rate === undefined ? ask : withRate(profile.rate)(ask)
 }

@@ -22,6 +22,8 @@ export interface Profile {
   readonly states?: { readonly kept: number; readonly older: object; readonly newer: object }
   readonly logs?: { readonly kept: number; readonly older: object }
   readonly range?: { readonly most: number; readonly wider: object }
+  /** The most logs in one answer. */
+  readonly results?: { readonly most: number; readonly more: object }
   /** The answer for logs up to a block that it lacks. */
   readonly newerLogs?: object
   readonly gasCap?: number
@@ -156,6 +158,7 @@ const alchemy: Profile = {
 /** docs.metamask.io/services/get-started/pricing and INFURA/infura#237. No test lasts until its daily limit. */
 const infura: Profile = {
   range: { most: 10_000, wider: error(-32_602, "range 1000000 exceeds limit of 10000") },
+  results: { most: 10_000, more: error(-32_005, "query returned more than 10000 results") },
   rate: {
     perSecond: 500,
     burst: 500,

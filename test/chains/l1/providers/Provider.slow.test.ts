@@ -52,7 +52,7 @@ const scene = Effect.gen(function*() {
 })
 
 describe("L1 through a provider", () => {
-  it.live("shows a block whose logs no answer has room for: a stranger paid the vault again and again", () =>
+  it.live("passes a block whose logs no answer has room for: a stranger paid the vault again and again", () =>
     Effect.gen(function*() {
       const { l1, world } = yield* scene
       const many = 3 * mostLogs
@@ -77,8 +77,9 @@ describe("L1 through a provider", () => {
       })
       const { number } = yield* l1.latest
       const events = yield* l1.events(number, number)
-      assert.deepStrictEqual(events.map(({ _tag }) => _tag), Array.from({ length: many }, () => "Funded"))
-      assert.deepStrictEqual(events, yield* world.l1.events(number, number))
+      assert.deepStrictEqual(events.map(({ _tag, at }) => [_tag, at.block]), [["LogsSkipped", number]])
+      assert.lengthOf(yield* world.l1.events(number, number), many)
+      assert.isEmpty(yield* l1.events(number - 1, number, ["Credited", "StateUpdated"]))
       assert.strictEqual((yield* Effect.flip(l1.events(number - 1, number)))._tag, "L1Unavailable", "a range has to be narrower")
     }).pipe(Effect.provide(NodeServices.layer)))
 

@@ -2,13 +2,16 @@
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Layer, Option, Stream, Struct } from "effect"
 import { numberToHex } from "viem/utils"
+import { scarceKinds } from "../../../../src/chains/l1/CrowdedBlocks.ts"
 import { L1, mapRequests } from "../../../../src/chains/l1/L1.ts"
 import { connect } from "../../../../src/chains/l1/providers/Connection.ts"
-import { afterEvent, beforeDeployment } from "../../../../src/chains/l1/RollupState.ts"
+import { blocksOf } from "../../../../src/chains/l1/providers/Replies.ts"
+import { afterEvent, beforeDeployment, exactSince } from "../../../../src/chains/l1/RollupState.ts"
 import { EventListener, RollupMemory, RollupView } from "../../../../src/chains/l1/RollupView.ts"
 import { finalGeneration } from "../../../../src/chains/l1/view/FinalReverts.ts"
 import { LedgerSource } from "../../../../src/chains/ledger/LedgerSource.ts"
 import { ModelChain, modelContracts } from "../../../../src/laboratory/ModelChain.ts"
+import { sendAs } from "../../../../src/laboratory/ModelConsensus.ts"
 import * as ModelL1 from "../../../../src/laboratory/ModelL1.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
@@ -17,12 +20,16 @@ import { connectedL1 } from "../../../laboratory/universe/providers/ConnectedL1.
 import { FaultyProvider } from "../../../laboratory/universe/providers/FaultyProvider.ts"
 import { eventKinds } from "../../../laboratory/universe/providers/InventedEvents.ts"
 import { account, Knobs, modelPorts } from "../../../prover/roles/model.ts"
+import { tooMany } from "../crowds.ts"
+
+/** The view does not read these, and any account can emit the first two. */
+const unread = ["Funded", "Reserved", "Released", "Lapsed"]
 
 /** No state of the contracts shows these, and none leads to a transaction that L1 is not asked about first. */
 const unconfirmed = ["UpdatedInTurn", "BondReturned", "TurnMissed", "RedundancyOpened", "RedundancyProven", "Flagged", "PetitionCarried", "TopUpsLimited"]
 
 /** If only these are false, the vault itself could be at fault. */
-const ofBalances = ["Funded", "Credited", "Reserved", "Released", "Claimed", "Lapsed"]
+const ofBalances = ["Credited", "Claimed"]
 
 const stranger = modelContracts.feeSignal
 
@@ -44,8 +51,10 @@ const memoryOf = (file) => ({
 /**
  * Starts a view. Each provider is a list of faults, or a function that changes its answers.
  * A fault lasts until the test empties its list.
+ *
+ * @param refusalOf returns the error with which all providers refuse a request, if any
  */
-const startView = Effect.fnUntraced(function*(providers, file = {}) {
+const startView = Effect.fnUntraced(function*(providers, file = {}, refusalOf = (_request) => undefined) {
   const chain = yield* ModelChain
   const clock = yield* Clock.Clock
   const journal = {
@@ -60,6 +69,7 @@ const startView = Effect.fnUntraced(function*(providers, file = {}) {
       Effect.suspend(() => {
         const faults = Array.isArray(each) ? each.map((fault) => ({ at: 0, lasts: Infinity, providers: [place], ...fault })) : []
         logRequests[place] += Number(request.method === "eth_getLogs")
+        if (refusalOf(request) !== undefined) return Effect.fail(refusalOf(request))
         const answer = new FaultyProvider(journal, chain, faults, place).request(request)
         return Array.isArray(each) ? answer : Effect.map(answer, (value) => each(value, request))
       })
@@ -83,10 +93,16 @@ const startView = Effect.fnUntraced(function*(providers, file = {}) {
   const assertTrue = Effect.map(chain.blocks, (blocks) => {
     const states = []
     for (const { events } of blocks) states.push(events.reduce((state, event) => afterEvent(state, event, account), states.at(-1) ?? beforeDeployment))
-    const changed = published.filter((each, i) => Object.keys(beforeDeployment).some((key) => each[key] !== published[i - 1]?.[key]))
+    // Each comparison makes these two anew, with the vault's balances.
+    const folded = Object.keys(Struct.omit(beforeDeployment, ["books", "own"]))
+    const changed = published.filter((each, i) => folded.some((key) => each[key] !== published[i - 1]?.[key]))
     for (const rollup of [...changed, ...published.slice(-1)]) {
       assert.deepStrictEqual(binding(rollup), binding(states[rollup.block.number]))
-      if (rollup.differences.length === 0) assert.deepStrictEqual(rollup.books, states[rollup.block.number].books)
+      if (rollup.differences.length > 0) continue
+      // After skipped logs, the totals are lower bounds.
+      const exact = ({ books, own }) => [books.credited - books.claimed, books.debts, own.credited - own.claimed]
+      assert.deepStrictEqual(exact(rollup), exact(states[rollup.block.number]))
+      if (rollup.restatedAt === undefined) assert.deepInclude(rollup.books, states[rollup.block.number].books)
     }
     const contentOf = ({ certificate, validators }) => certificate ?? validators
     const emitted = new Set(blocks.flatMap(({ events }) => events.map(contentOf)))
@@ -105,7 +121,7 @@ const test = (name, story) =>
     }).pipe(Effect.provide(modelPorts)))
 
 describe("a provider that invents", () => {
-  for (const event of eventKinds.filter((kind) => !unconfirmed.includes(kind))) {
+  for (const event of eventKinds.filter((kind) => ![...unconfirmed, ...unread].includes(kind))) {
     test(`${event} is named and rested, unless it is the only one`, function*() {
       const faults = []
       const [first, last, only] = yield* Effect.forEach([[faults, []], [[], [], faults], [faults]], (each) => startView(each))
@@ -177,11 +193,119 @@ describe("the only provider is found out within 32 blocks if it hides", () => {
   }
 })
 
+const losing = (field) => (state) => ({ state: { ...state, vault: { ...state.vault, [field]: state.vault[field] - 1n } }, effects: [] })
+
 test("if the vault itself has lost a wei, the view goes on with that difference, however many providers it has", function*() {
   const { assertTrue, published } = yield* startView(Array.from({ length: 12 }, () => []))
-  const lose = (state) => ({ ...state, vault: { ...state.vault, unallocated: state.vault.unallocated - 1n } })
-  yield* Effect.andThen((yield* ModelChain).amend((state) => ({ state: lose(state), effects: [] })), mine(150))
-  assert.deepStrictEqual([yield* assertTrue, published.at(-1).differences.length], [0, 1])
+  yield* Effect.all([mine(1), (yield* ModelChain).amend(losing("balance")), mine(150)])
+  assert.deepStrictEqual([yield* assertTrue, published.at(-1).differences.map(({ _tag }) => _tag)], [0, ["Shortfall"]])
+})
+
+test("a balance that falls without an event is a difference, although deposits are not read", function*() {
+  const { published } = yield* startView([[]])
+  yield* Effect.all([mine(1), (yield* ModelChain).amend(losing("unallocated")), mine(20)])
+  const [{ byEvents, onL1, which }] = published.at(-1).differences
+  assert.deepStrictEqual([which, byEvents - onL1], ["unallocated", 1n])
+})
+
+test("a deposit that a reorganisation takes back is no difference", function*() {
+  const { named, published } = yield* startView([[]])
+  const chain = yield* ModelChain
+  const before = (yield* chain.head).state.vault.protocolReserve
+  yield* Effect.all([sendAs(stranger, { kind: "endow", amount: 5n }), (yield* Knobs).settleForeign(4), pass(13)])
+  assert.isTrue(published.at(-1).books.protocolReserve >= before + 5n)
+  const { funded } = published.at(-1).books
+  yield* Effect.andThen(chain.reorg(4, ({ transaction }) => transaction.call.kind !== "endow"), mine(8))
+  assert.strictEqual(published.at(-1).books.funded, funded - 5n)
+  assert.deepStrictEqual([published.flatMap(({ differences }) => differences), yield* named], [[], []])
+  assert.strictEqual(published.at(-1).block.number, (yield* chain.head).number)
+})
+
+describe("a block whose logs no provider returns", () => {
+  /** Refuses the logs of the listed blocks. */
+  const crowd = (blocks, { alsoScarce = false } = {}) => (request) => {
+    if (request.method !== "eth_getLogs") return undefined
+    const [{ from, to }, { kinds }] = [blocksOf(request), request.params[0]]
+    const isScarce = kinds?.every((kind) => scarceKinds.includes(kind))
+    return blocks.some((block) => block >= from && block <= to) && (alsoScarce || !isScarce) ? tooMany : undefined
+  }
+  const next = Effect.fnUntraced(function*(count) {
+    const { number } = yield* (yield* ModelChain).head
+    return Array.from({ length: count }, (_, i) => number + 1 + i)
+  })
+  const registering = (state) => ({
+    state: { ...state, provers: { ...state.provers, order: [...state.provers.order, { prover: stranger, since: 0n }] } },
+    effects: [{ _tag: "ProverRegistered", prover: stranger, position: 1 }]
+  })
+  const busy = Effect.gen(function*() {
+    const { revert, settleForeign } = yield* Knobs
+    yield* Effect.all([settleForeign(4), (yield* ModelChain).amend(registering), revert])
+  })
+
+  test("hides no update, prover or revert, blames no provider, and the totals say that they are not exact", function*() {
+    const blocks = []
+    const { assertTrue, l1, named, published } = yield* startView([[], []], {}, crowd(blocks))
+    yield* mine(2)
+    blocks.push(...yield* next(4))
+    yield* Effect.andThen(busy, mine(4))
+    const seen = published.at(-1)
+    assert.deepStrictEqual([yield* assertTrue, yield* named, seen.provers.length, seen.generation], [0, [], 2, 1])
+    assert.isAtLeast(exactSince(seen), blocks[0])
+    const finalized = Effect.succeed(seen.reverts[0].event.at.block)
+    assert.strictEqual(yield* finalGeneration({ finalized, generationAt: undefined }, seen), 1)
+    assert.strictEqual(yield* finalGeneration({ finalized, generationAt: l1.generationAt }, seen), 1)
+    yield* mine(140)
+    assert.deepStrictEqual([yield* assertTrue, yield* named, published.at(-1).corrections], [0, [], 0])
+    assert.strictEqual(exactSince(published.at(-1)), exactSince(seen))
+  })
+
+  test("may come 200 times in a row, and the view stays at the newest block", function*() {
+    const blocks = []
+    const { assertTrue, logRequests, named } = yield* startView([[]], {}, crowd(blocks))
+    yield* mine(2)
+    blocks.push(...yield* next(200))
+    yield* Effect.all([mine(100), busy, mine(80)])
+    assert.deepStrictEqual([yield* assertTrue, yield* named], [0, []])
+    assert.isBelow(logRequests[0], 3 * 200)
+  })
+
+  test("is passed after a restart, when no provider has its state any more, and by a new program", function*() {
+    const file = {}
+    yield* Effect.scoped(Effect.andThen(startView([[]], file), mine(140)))
+    const blocks = yield* next(4)
+    yield* Effect.andThen(busy, mine(140))
+    for (const stored of [file, {}]) {
+      const { assertTrue, named, published } = yield* startView([[{ how: "prunedState" }]], stored, crowd(blocks))
+      yield* mine(3)
+      assert.deepStrictEqual([yield* assertTrue, yield* named, published.at(-1).snapshotAt], [0, [], undefined])
+    }
+  })
+
+  test("leaves no trace if a reorganisation replaces it", function*() {
+    const blocks = []
+    const { published } = yield* startView([[]], {}, crowd(blocks))
+    yield* mine(2)
+    blocks.push(...yield* next(1))
+    yield* mine(2)
+    assert.isDefined(exactSince(published.at(-1)))
+    const { number } = yield* (yield* ModelChain).head
+    yield* (yield* ModelChain).reorg(number + 1 - blocks.pop(), () => true)
+    yield* mine(4)
+    const seen = published.at(-1)
+    assert.deepStrictEqual([seen.block.number, exactSince(seen)], [(yield* (yield* ModelChain).head).number, undefined])
+  })
+
+  test("stops the view with an alarm if its scarce logs are refused too, until a provider gives them", function*() {
+    const blocks = []
+    const { assertTrue, named, published } = yield* startView([[]], {}, crowd(blocks, { alsoScarce: true }))
+    yield* mine(2)
+    blocks.push(...yield* next(4))
+    yield* Effect.andThen(busy, mine(12))
+    assert.deepStrictEqual([yield* named, published.at(-1).generation], [["L1Unavailable"], 0])
+    blocks.length = 0
+    yield* mine(3)
+    assert.deepStrictEqual([yield* assertTrue, yield* named, exactSince(published.at(-1))], [0, [], undefined])
+  })
 })
 
 test("the only provider hides its logs for three hours: the view stores nothing false, and then goes on", function*() {

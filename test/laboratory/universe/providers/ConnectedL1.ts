@@ -5,6 +5,7 @@
  */
 import { Effect, Option } from "effect"
 import { numberToHex } from "viem/utils"
+import { passingCrowds } from "../../../../src/chains/l1/CrowdedBlocks.ts"
 import { toHex32 } from "../../../../src/domain/Hash.ts"
 import { CallRefused, type L1, type L1Block, L1Unavailable, mapRequests, TransactionRefused } from "../../../../src/chains/l1/L1.ts"
 import type { Connection } from "../../../../src/chains/l1/providers/Connection.ts"
@@ -26,8 +27,8 @@ const toProviderError = (error: unknown): ProviderError =>
     ? new ProviderError({ reason: "execution reverted", code: 3, data: error.error })
     : new ProviderError({ reason: (error as TransactionRefused | L1Unavailable).reason, code: -32_000 })
 
-const unavailable = (operation: string, { _tag, message }: L1Refuses | Unanswered): L1Unavailable =>
-  new L1Unavailable({ operation, reason: message, historyMissing: _tag === "HistoryMissing" })
+const unavailable = (operation: string, { _tag, message, tooLarge }: L1Refuses | Unanswered): L1Unavailable =>
+  new L1Unavailable({ operation, reason: message, historyMissing: _tag === "HistoryMissing", tooLarge })
 
 const request = <A>(ask: Ask, method: string, ...params: ReadonlyArray<unknown>): Effect.Effect<A, L1Unavailable> =>
   Effect.mapError(
@@ -80,8 +81,8 @@ const reading = ({ any }: Connection): Pick<Port, "latest" | "block" | "events">
     request<BlockJson | null>(any, "eth_getBlockByNumber", numberToHex(number), false).pipe(
       Effect.map((block) => Option.map(Option.fromNullOr(block), toBlock))
     ),
-  events: (from, to) =>
-    request<Array<LogJson>>(any, "eth_getLogs", { fromBlock: numberToHex(from), toBlock: numberToHex(to) }).pipe(
+  events: (from, to, kinds) =>
+    request<Array<LogJson>>(any, "eth_getLogs", { fromBlock: numberToHex(from), toBlock: numberToHex(to), kinds }).pipe(
       Effect.map((logs) => logs.map(({ event }) => event))
     )
 })
@@ -138,6 +139,7 @@ export const connectedL1 = (model: Port, connection: Connection): Port => {
     deployedRules: once(model.deployedRules!),
     deployedParameters: (...which) => once(model.deployedParameters!(...which)),
     ...reading(connection),
+    events: passingCrowds(reading(connection)),
     ...sending(model, connection),
     stateAt: (block) => words.call(all, model.stateAt!(block), numberToHex(block.number)),
     recordsAt: (block, ids) => words.call(all, model.recordsAt!(block, ids), numberToHex(block.number)),

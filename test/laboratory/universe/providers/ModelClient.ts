@@ -6,7 +6,7 @@
  * computes the answer. A log holds its decoded event.
  */
 import { Effect, Option } from "effect"
-import { numberToHex } from "viem/utils"
+import { numberToHex, stringToHex } from "viem/utils"
 import type { TransactionHash } from "../../../../src/domain/Hash.ts"
 import type { L1Event } from "../../../../src/chains/l1/Events.ts"
 import { ProviderError, type RpcRequest } from "../../../../src/chains/l1/providers/Provider.ts"
@@ -36,7 +36,7 @@ export const logJson = (event: L1Event) => ({
   blockHash: event.at.blockHash,
   transactionHash: event.at.transaction,
   address: modelContracts.registry,
-  topics: [],
+  topics: [stringToHex(event._tag, { size: 32 })],
   data: "0x",
   event
 })
@@ -102,9 +102,10 @@ export const answerRequest = (
       return Effect.succeed(number < blocks.length ? blockJson(blocks[number]!, blocks[number - 1]) : null)
     }
     case "eth_getLogs": {
-      const { fromBlock, toBlock } = first as { readonly fromBlock: string; readonly toBlock: string }
+      // The kinds stand in for the filter's topics.
+      const { fromBlock, kinds, toBlock } = first
       const range = blocks.slice(Number(fromBlock), Number(toBlock) + 1)
-      return Effect.succeed(range.flatMap(({ events }) => events.map(logJson)))
+      return Effect.succeed(range.flatMap(({ events }) => events.filter(({ _tag }) => kinds?.includes(_tag) ?? true).map(logJson)))
     }
     case "eth_getTransactionReceipt":
       return Effect.succeed(receiptIn(blocks, first as TransactionHash))

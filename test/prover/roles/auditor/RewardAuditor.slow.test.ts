@@ -37,7 +37,7 @@ const startBehind = Effect.fnUntraced(function*({ answers, balances = (truth) =>
   const l1 = yield* L1
   const between = L1.of({
     ...l1,
-    events: (from, to) => Effect.map(l1.events(from, to), (events) => events.map(event)),
+    events: (...asked) => Effect.map(l1.events(...asked), (events) => events.map(event)),
     factsAt: (block, question) =>
       Effect.gen(function*() {
         yield* Effect.sleep("2 seconds")
@@ -56,10 +56,16 @@ const lies: ReadonlyArray<{ readonly name: string; readonly provider: Provider; 
     provider: { balances: (truth) => ({ ...truth, balance: truth.balance / 2n }) },
     found: ({ _tag }) => _tag === "Shortfall"
   },
-  ...(["credit", "unallocated", "redundancyReserve", "protocolReserve", "settlementFund"] as const).map((which) => ({
+  {
+    name: "one wei too much in credit",
+    provider: { balances: (truth) => ({ ...truth, credit: truth.credit + 1n }) },
+    found: (difference) => difference.which === "credit" && difference.onL1 === difference.byEvents + 1n
+  },
+  // A deposit would have brought the ether for it.
+  ...(["unallocated", "redundancyReserve", "protocolReserve", "settlementFund"] as const).map((which) => ({
     name: `one wei too much in ${which}`,
     provider: { balances: (truth: VaultBalances) => ({ ...truth, [which]: truth[which]! + 1n }) },
-    found: (difference: Difference) => difference._tag === "Balance" && difference.which === which && difference.onL1 === difference.byEvents + 1n
+    found: (difference: Difference) => difference._tag === "Shortfall" && difference.owes === difference.holds + 1n
   })),
   {
     name: "a leaf that is paid one wei too little",

@@ -1,0 +1,100 @@
+/**
+ * Reads from L1 what the audit of a transaction needs: the rules of that time, and what the vault held.
+ *
+ * The view reads no deposits, so it does not know the vault's balances before an update. Most updates find enough, and
+ * their credits show that. For any other, the state of the block before does not suffice: the poster's payment, or a
+ * stranger's, can be in the update's own block. So the check also reads the earlier events of that block.
+ */
+import { Array, Effect, Option } from "effect"
+import type { L1Event, L1Position } from "../../../chains/l1/Events.ts"
+import { type L1, L1Unavailable } from "../../../chains/l1/L1.ts"
+import { type Deed, kept, type RollupState } from "../../../chains/l1/RollupState.ts"
+import { parametersOfDeed } from "../../../chains/l1/RulesInOffice.ts"
+import { available, type Books, booksWith, type Difference, lapse, reserve } from "../../../domain/contracts/Audit.ts"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import type { ExpectedCredit } from "../../store/Store.ts"
+import { auditDeed, type VaultFound } from "./DeedAudit.ts"
+
+type DeedCheck = (
+  seen: RollupState,
+  deed: Deed,
+  expected: ReadonlyArray<ExpectedCredit>
+) => Effect.Effect<ReadonlyArray<Difference>, L1Unavailable>
+
+const afterEvent = (books: Books, event: L1Event): Books => {
+  switch (event._tag) {
+    case "Funded":
+      return { ...books, funded: books.funded + event.amount }
+    case "Credited":
+      return { ...books, credited: books.credited + event.amount }
+    case "Reserved":
+      return reserve(books, event.reserve, event.amount)
+    case "Released":
+      return reserve(books, event.reserve, -event.amount)
+    case "Lapsed":
+      return lapse(books, event.amount)
+    case "PotShort":
+      return { ...books, debts: books.debts + event.proverFees - event.pot }
+    case "DebtPaid":
+      return { ...books, debts: books.debts - event.amount }
+    default:
+      return books
+  }
+}
+
+const onlyTheVault = { head: undefined, withEther: false, withValidatorKeys: false, provers: undefined }
+
+/** Undefined if no provider can show it any more, or if the block is crowded. */
+const readVaultBefore = Effect.fnUntraced(
+  function*(
+    l1: L1["Service"],
+    { block, transaction }: L1Position
+  ): Effect.fn.Return<VaultFound | undefined, L1Unavailable> {
+    const events = yield* l1.events(block, block)
+    if (l1.factsAt === undefined || events[0]?._tag === "LogsSkipped") return undefined
+    const [earlier, later] = Array.splitWhere(events, ({ at }) => at.transaction === transaction)
+    const parent = Option.getOrUndefined(yield* l1.block(block - 1))
+    if (parent === undefined || later.length === 0) {
+      return yield* new L1Unavailable({ operation: "eth_getLogs", reason: `block ${block} lacks ${transaction}` })
+    }
+    const { debts, vault } = yield* l1.factsAt(parent, onlyTheVault)
+    // An update adds expired shares to the reserve before it splits the pots.
+    const lapsed = later.filter(({ _tag, at }) => _tag === "Lapsed" && at.transaction === transaction)
+    const books = [...earlier, ...lapsed].reduce(afterEvent, booksWith({ credited: 0n, claimed: 0n, debts }, vault))
+    const { protocolReserve, settlementFund = 0n } = books
+    return { unallocated: available(books), protocolReserve, settlementFund }
+  },
+  Effect.catchIf(({ historyMissing }) => historyMissing === true, () => Effect.undefined)
+)
+
+export const makeDeedCheck = (l1: L1["Service"], configured: ProtocolParameters): DeedCheck => {
+  /** By L1 block and transaction. */
+  const found = new Map<string, VaultFound | undefined>()
+
+  const vaultBefore = Effect.fnUntraced(function*(
+    at: L1Position
+  ): Effect.fn.Return<VaultFound | undefined, L1Unavailable> {
+    const key = `${at.blockHash} ${at.transaction}`
+    if (found.has(key)) return found.get(key)
+    const vault = yield* readVaultBefore(l1, at)
+    if (vault === undefined) {
+      const reason = `L1 does not show what the vault held in block ${at.block}`
+      yield* Effect.logWarning(`the rewards of ${at.transaction} are not the full ones, and are not audited: ${reason}`)
+    }
+    found.set(key, vault)
+    if (found.size > kept) found.delete(found.keys().next().value!)
+    return vault
+  })
+
+  return Effect.fnUntraced(function*(seen, deed, expected) {
+    const possible = yield* parametersOfDeed(l1, seen, configured, deed)
+    const auditWith = (vault?: VaultFound): ReadonlyArray<Difference> =>
+      possible
+        .map((parameters) => auditDeed({ parameters, account: l1.account, vault }, deed, expected))
+        .reduce((fewest, each) => each.length <= fewest.length ? each : fewest)
+    const differences = auditWith()
+    if (differences.length === 0 || deed.update === null || deed.update.unallocated !== undefined) return differences
+    const vault = yield* vaultBefore(deed.at)
+    return vault === undefined ? [] : auditWith(vault)
+  })
+}

@@ -1,0 +1,54 @@
+/**
+ * Reads the events for a summary, with as many of the vault's deposits as strangers leave readable.
+ *
+ * Deposits show who pays for the rollup, and `Reserved` shows what updates add to the protocol reserve. But any account
+ * can emit both for gas alone. So after a crowd, the reader asks only for the payments of the accounts that it knows.
+ *
+ * Example: block 100 has 10,000 empty deposits. Up to block 164, the reader gets the poster's payments by a request of
+ * their own. The estimate of the reserve counts each update in those blocks as an average one.
+ */
+import { Effect, Result } from "effect"
+import { scarceKinds } from "../../chains/l1/CrowdedBlocks.ts"
+import { type EventKind, LogsSkipped } from "../../chains/l1/Events.ts"
+import type { L1Unavailable } from "../../chains/l1/L1.ts"
+import type { LogSource } from "../../chains/l1/LogDepth.ts"
+import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
+import { type Events, only } from "./Activity.ts"
+
+export interface DepositSources extends Pick<LogSource, "events"> {
+  /** The `Funded` events of the accounts that are known to pay. */
+  readonly payments: (range: BlockRange) => Effect.Effect<Events, L1Unavailable>
+}
+
+const ofWork: ReadonlyArray<EventKind> = [...scarceKinds, "RunBooked", "Credited", "Released", "Lapsed"]
+
+/** For so many L1 blocks after a crowd, strangers' deposits are not asked for. */
+const pause = 64
+
+/** A poster makes two deposits for each checkpoint. More than this would push other events out of the window. */
+const mostDeposits = (blocks: number): number => 16 + 2 * blocks
+
+export const withDeposits = ({ events, payments }: DepositSources): LogSource["events"] => {
+  let crowd: BlockRange = { from: 0, to: -1 }
+
+  const withoutStrangers = Effect.fnUntraced(function*(range: BlockRange): Effect.fn.Return<Events, L1Unavailable> {
+    const work = yield* events(range.from, range.to, ofWork)
+    const paid = yield* Effect.orElseSucceed(payments(range), (): Events => [])
+    const notes = only(work, "StateUpdated").map(({ at }) => new LogsSkipped({ at, onlyDeposits: true }))
+    const kept = paid.slice(-mostDeposits(range.to - range.from + 1))
+    return [...notes, ...work, ...kept].toSorted((one, other) => one.at.block - other.at.block)
+  })
+
+  return Effect.fnUntraced(function*(from, to) {
+    if (from <= crowd.to && to >= crowd.from) return yield* withoutStrangers({ from, to })
+    const all = yield* Effect.result(events(from, to, [...ofWork, "Funded", "Reserved"]))
+    if (Result.isFailure(all) && all.failure.tooLarge !== true) return yield* all.failure
+    if (Result.isSuccess(all)) {
+      const isWhole = only(all.success, "LogsSkipped").length === 0
+      if (isWhole && only(all.success, "Funded").length <= mostDeposits(to - from + 1)) return all.success
+    }
+    const found = yield* withoutStrangers({ from, to })
+    crowd = { from, to: to + pause }
+    return found
+  })
+}
