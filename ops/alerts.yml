@@ -426,6 +426,14 @@ groups:
           summary: "One of the L1 providers fails. The node asks the others."
           description: "Check its limits, or name another one in `l1.url`. The node asks the others meanwhile, if there are any."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumProviderUnfit
+        expr: "lignum_condition{code=\"ProviderUnfit\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "An L1 provider lacks something that the program needs, such as the state of the last 64 blocks. Unless another provider has it, the program can stall when it first asks for that."
+          description: "Change its settings or plan, or name another one in `l1.url`. docs/prover/providers.md lists the needs. The node tries again each minute."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRelayFailing
         expr: "lignum_condition{code=\"RelayFailing\"} == 1"
         labels:

@@ -6,6 +6,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
 import { createServer, request as forward, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
+import { refusalsOf } from "../../src/chains/l1/ProviderNeeds.ts"
+import { httpProvider } from "../../src/chains/l1/providers/HttpProvider.ts"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
 import { clockCheck, contractsCheck } from "../../src/prover/checks/L1Checks.ts"
 import { proverChecks } from "../../src/prover/checks/NodeChecks.ts"
@@ -38,5 +40,7 @@ export const countChecks = ({ deployment, l1, url: target }: World, providers: n
     // The node checks the providers twice: before and beside the contracts.
     const each = providersCheck(url, deployment)
     for (const { look } of [each, each, contractsCheck(url, deployment, defaultParameters)]) yield* onL1(look)
+    const asker = { deployment, account: l1.account }
+    for (const provider of url) yield* refusalsOf(httpProvider(provider), asker)
     return { round, start: requests }
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))

@@ -156,6 +156,17 @@ export const chainConditions = {
       `${accessCure(reason) ?? "Check its limits"}, or name another one in ${l1Setting}. ` +
       `The ${self} asks the others meanwhile, if there are any.`
   }),
+  ProviderUnfit: kind({
+    severity: "warning",
+    meaning: "An L1 provider lacks something that the program needs, such as the state of the last 64 blocks. " +
+      "Unless another provider has it, the program can stall when it first asks for that.",
+    facts: { provider: Schema.String, needs: Schema.String },
+    about: "provider",
+    message: ({ needs, provider }) => `the L1 provider ${provider} does not serve ${needs}`,
+    cure: (_, { l1Setting, self }) =>
+      `Change its settings or plan, or name another one in ${l1Setting}. docs/prover/providers.md lists the needs. ` +
+      `The ${self} tries again each minute.`
+  }),
   RelayFailing: kind({
     severity: "warning",
     expires: "1 hour",

@@ -9,6 +9,7 @@ import { updateGasOf } from "../../domain/fees/MeasuredGas.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { type Deployment, readDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { watchNeeds } from "../../chains/l1/ProviderNeeds.ts"
 import { fetchNearby } from "../../platform/net/OwnMachine.ts"
 import { identityFrom } from "../gossip/libp2p/Identity.ts"
 import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
@@ -170,7 +171,9 @@ export const watchNode = (
     const alone = shared ? Effect.void : awaitSound(accountCheck(l1.url, sender))
     const checks = proverChecks(l1, deployment, l1.prover?.account ?? sender)
     const prover = Effect.forEach([...checks, ...leadChecks(config, deployment, sender)], keepWatching, together)
-    yield* Effect.all([alone, awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
+    const updateGas = updateGasOf(config.rollup.settlementGas, 1)
+    const needs = watchNeeds(l1.url, { deployment, account: sender, updateGas })
+    yield* Effect.all([alone, needs, awaitSound(providers), Effect.andThen(awaitSound(contracts), prover)], together)
   })
   const watchPeers = Effect.flatMap(peerIdOf(config), (peerId) => {
     return keepWatching(following(({ bootstrap }) => peersCheck(gossip && { ...gossip, bootstrap }, peerId)))

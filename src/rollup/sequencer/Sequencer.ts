@@ -9,7 +9,7 @@ import { Header } from "../../domain/Block.ts"
 import type { CertificateDomain } from "../../domain/Checkpoint.ts"
 import { type NextHeader, nextHeader } from "../../domain/fees/NextHeader.ts"
 import { proverFee } from "../../domain/fees/ProverPrice.ts"
-import { type Bytes32, InboxHash, StateRoot, toHex32, TransactionsRoot } from "../../domain/Hash.ts"
+import { type Bytes32, InboxHash, StateRoot, toAddress, toHex32, TransactionsRoot } from "../../domain/Hash.ts"
 import { certifyDigest, quorumOf, type ValidatorKeyPair } from "../../domain/QuorumCertificate.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
 import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"
@@ -25,6 +25,7 @@ import type { Address } from "../../platform/net/SecureSocket.ts"
 import { readValidators } from "./Certification.ts"
 import { type CostReader, makeCostReader } from "./CostReader.ts"
 import { ledgerUrlOf, readDeployedRollup } from "../config/DeployedRollup.ts"
+import { watchNeeds } from "../../chains/l1/ProviderNeeds.ts"
 import { connectToL1 } from "./L1Connection.ts"
 import { serveLedger } from "../ledger/LedgerServer.ts"
 import { makePriceSignals } from "./PriceSignals.ts"
@@ -206,6 +207,8 @@ export const startSequencer = Effect.fn("startSequencer")(function*<State, Input
     Effect.provideService(RollupMemory, yield* viewFile(rollup.at("l1-view.json"))),
     Effect.map(Context.get(RollupView))
   )
+  const needs = watchNeeds(rollup.url, { deployment: rollup.deployment, account: toAddress(rollup.account.address) })
+  yield* Effect.forkScoped(Effect.provide(needs, givenOrOwnAlarms))
   const pruning = new Attempts({ what: "delete old states" })
   const prune = view.changes.pipe(
     Stream.runForEach(({ tip }) =>

@@ -2,10 +2,12 @@
  * Watches a rollup as a whole, from its `join.json` and L1: alone, or beside a poster's or a validator's own work.
  */
 import { Effect, type Layer, Option, Schedule, type Scope, Stream } from "effect"
+import { watchNeeds } from "../../chains/l1/ProviderNeeds.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import { watchingConditions } from "../../domain/conditions/Watching.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { zeroAddress } from "../../domain/Hash.ts"
 import type { Health } from "../../platform/monitor/Probes.ts"
 import type { RouteServices } from "../../platform/net/HttpListener.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
@@ -58,6 +60,8 @@ export const startWatch = Effect.fnUntraced(function*(
   if (view && running) {
     yield* Effect.forkScoped(Stream.runForEach(view.changes, ({ validators }) => running.seat(validators.at(-1)!.publicKeys)))
   }
+  const sender = options.program === "post" ? options.account ?? zeroAddress : undefined
+  yield* Effect.forkScoped(watchNeeds(options.url, { deployment: options.join, account: sender }))
   const pause = pauseOf(options)
   const report = view === undefined ? { alarm: unavailable, reportAfter: 2 * pause } : {}
   yield* Effect.sandbox(refresh).pipe(

@@ -12,6 +12,7 @@ const refusing = (...requests) => ({ refuses: Object.fromEntries(requests.map((r
 
 /** All that a node can do without. */
 const withoutHints = {
+  states: { kept: 64, older: { any: { code: -32_042, reason: "not on this plan" } } },
   ...refusing("eth_call pending", "eth_estimateGas pending", "eth_getTransactionCount pending", "eth_getBlockReceipts", "eth_maxPriorityFeePerGas"),
   range: { most: 1, wider: unclear }
 }
@@ -38,6 +39,8 @@ const unfit = [
   [{ refuses: { eth_sendRawTransaction: { code: -32_002, reason: "Transaction pool not enabled." } } }, /not enabled/],
   [{ refuses: { eth_getTransactionReceipt: { code: -32_000, reason: "transaction indexing is in progress" } } }, /indexing/],
   [{ states: { kept: 0, older: { any: unclear } } }, /at a numbered block/],
+  [{ states: { kept: 32, older: { any: unclear } } }, /eth_call with the state of the last 64 blocks/],
+  [{ logs: { kept: 100, older: unclear } }, /eth_getLogs for the last 24 hours/],
   [{ gasCap: 500_000 }, /eth_estimateGas for 1000000 gas/]
 ]
 
