@@ -472,7 +472,7 @@ groups:
           severity: warning
         annotations:
           summary: "L1 reverted several transactions of a kind in a row. The node backs off from that kind. The alarm is blocking if those are the transactions that settle blocks."
-          description: "Look up on L1 why the transactions were reverted, and check that the node's version and configuration are the rollup's. Then run `lignum jobs retry --all` to end a prover's back-off."
+          description: "Look up the transaction on L1. If it ran out of gas, put another provider first in l1.url. Otherwise check that the node's version and configuration are the rollup's. Then run `lignum jobs retry --all` to end a prover's back-off."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRepeatedReverts
         expr: "lignum_condition{code=\"RepeatedReverts\",severity=\"blocking\"} == 1"
@@ -480,7 +480,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 reverted several transactions of a kind in a row. The node backs off from that kind. The alarm is blocking if those are the transactions that settle blocks."
-          description: "Look up on L1 why the transactions were reverted, and check that the node's version and configuration are the rollup's. Then run `lignum jobs retry --all` to end a prover's back-off."
+          description: "Look up the transaction on L1. If it ran out of gas, put another provider first in l1.url. Otherwise check that the node's version and configuration are the rollup's. Then run `lignum jobs retry --all` to end a prover's back-off."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumForeignTransaction
         expr: "lignum_condition{code=\"ForeignTransaction\"} == 1"
@@ -577,6 +577,14 @@ groups:
         annotations:
           summary: "The poster has paid `l1.dailyPayments` in 24 hours. Checkpoints go on, and it pays the rest later."
           description: "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments` in rollup.json, and restart the poster. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumPostingPaused
+        expr: "lignum_condition{code=\"PostingPaused\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "L1 has reverted three of the poster's transactions of one kind in a row, and no rival explains that."
+          description: "Look up the transaction on L1. If it ran out of gas, put another provider first in `l1.url`. The poster tries again within ten minutes, or at once after a restart."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumDebtNotAccepted
         expr: "lignum_condition{code=\"DebtNotAccepted\"} == 1"

@@ -28,6 +28,17 @@ export const postingConditions = {
       "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments` in rollup.json, " +
       "and restart the poster. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
   }),
+  PostingPaused: kind({
+    severity: "warning",
+    expires: "11 minutes",
+    meaning: "L1 has reverted three of the poster's transactions of one kind in a row, and no rival explains that.",
+    facts: { step: Schema.String, reverts: Schema.Int, reason: Schema.String },
+    about: "step",
+    message: ({ reason, reverts, step }) => `${step} pauses after ${reverts} reverts in a row: ${reason}`,
+    cure: () =>
+      "Look up the transaction on L1. If it ran out of gas, put another provider first in `l1.url`. " +
+      "The poster tries again within ten minutes, or at once after a restart."
+  }),
   DebtNotAccepted: kind({
     severity: "warning",
     meaning: "Blocks from before a recovery have unpaid prover fees, which a thief may have invented. " +

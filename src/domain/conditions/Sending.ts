@@ -55,7 +55,8 @@ export const sendingConditions = {
     blocks: ({ kind }) => kind === "update",
     message: (facts) => explainHold({ _tag: "RepeatedReverts", ...facts }),
     cure: () =>
-      "Look up on L1 why the transactions were reverted, and check that the node's version and configuration are the rollup's. " +
+      "Look up the transaction on L1. If it ran out of gas, put another provider first in l1.url. " +
+      "Otherwise check that the node's version and configuration are the rollup's. " +
       "Then run `lignum jobs retry --all` to end a prover's back-off."
   }),
   ForeignTransaction: kind({

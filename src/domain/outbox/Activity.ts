@@ -5,6 +5,7 @@ import { Schema } from "effect"
 import { ether } from "../Ether.ts"
 import { explainPrice, isLossLimit, PriceBound } from "./GasPolicy.ts"
 import { OutgoingKind } from "./Outgoing.ts"
+import { explainRevert } from "./Reverts.ts"
 
 const amount = Schema.BigIntFromString
 /** Milliseconds since 1970. */
@@ -19,6 +20,8 @@ const whyUnconfirmed: Readonly<Record<Unconfirmed, string>> = {
   NoAnswer: "some earnings offset nothing, because fewer than two L1 providers show the finalized blocks' credits",
   Disagreement: "some earnings offset nothing, because the L1 providers state different credits"
 }
+
+const lastRevert = { transaction: Schema.optionalKey(Schema.String), outOfGas: Schema.optionalKey(Schema.Boolean) }
 
 /** Those holds that the operator must know of, if they last. Amounts are in wei. */
 export const alarmingHolds = {
@@ -40,7 +43,7 @@ export const alarmingHolds = {
   /** The account cannot pay for the gas. */
   AccountEmpty: { balance: amount, needed: amount },
   /** L1 reverted several transactions of a kind in a row. */
-  RepeatedReverts: { kind: OutgoingKind, reverts: Schema.Int, resumesAt: moment },
+  RepeatedReverts: { kind: OutgoingKind, reverts: Schema.Int, resumesAt: moment, ...lastRevert },
   /** The operator, or another program, has sent a transaction from the same account, and L1 has not included it. */
   ForeignTransaction: { nonce: Schema.Int },
   /** L1 says that a nonce is used, and does not show by which transaction. Until it does, the node's own one may still be valid. */
@@ -96,7 +99,9 @@ export const explainHold = (hold: Hold): string => {
     case "BudgetSpent":
       return explainBudget(hold)
     case "RepeatedReverts":
-      return `L1 reverted ${hold.reverts} transactions in a row that were to ${deeds[hold.kind]}; the node tries again at ${at(hold.resumesAt)}`
+      return `L1 reverted ${hold.reverts} transactions in a row that were to ${deeds[hold.kind]}; ` +
+        (hold.transaction === undefined ? "" : `${explainRevert(hold.transaction, hold.outOfGas)}; `) +
+        `the node tries again at ${at(hold.resumesAt)}`
     case "ForeignTransaction":
       return `a transaction with nonce ${hold.nonce} that this node did not send is on its way from its account`
     case "NonceUnexplained":

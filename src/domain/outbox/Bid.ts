@@ -19,7 +19,7 @@ import {
   withTipLimit
 } from "./GasPolicy.ts"
 import { type Earnings, overBudgets } from "./NetBudget.ts"
-import { emptyGas, gasLimit } from "./TransactionSize.ts"
+import { emptyGas, gasLimit, type Margin, usualMargin } from "./TransactionSize.ts"
 
 /** An operator's limits. Fees are in wei per gas. */
 export interface SenderLimits {
@@ -55,6 +55,8 @@ export interface Candidate {
   readonly value?: bigint
   /** The highest price of gas that it is worth. Default: the stop-loss. */
   readonly bound?: PriceBound
+  /** Default: the usual one. */
+  readonly margin?: Margin | undefined
 }
 
 /** The terms to sign a transaction with. */
@@ -105,9 +107,19 @@ const withinBalance = ({ balance }: Funds, bid: Bid, value: bigint): Result.Resu
   return needed <= balance ? Result.succeed(bid) : Result.fail({ _tag: "AccountEmpty", balance, needed })
 }
 
-/** Refuses a bid whose worst cost does not fit into the budget, or into the balance beside `value`. */
-export const ifAffordable = (limits: SenderLimits, funds: Funds, bid: Bid, value: bigint): Result.Result<Bid, NoBid> =>
-  Result.flatMap(withinBudget(limits, funds, bid), () => withinBalance(funds, bid, value))
+/** The bid with the widest margin whose worst cost fits into the budget, and into the balance beside the value. */
+export const widestBid = (
+  limits: SenderLimits,
+  funds: Funds,
+  { gas, margin: { least, wanted } = { least: usualMargin, wanted: usualMargin }, value = 0n }: Candidate,
+  fees: Fees
+): Result.Result<Bid, NoBid> => {
+  for (let margin = wanted;; margin = Math.max(Math.floor(0.9 * margin), least)) {
+    const bid = { gas: gasLimit(gas, funds.market.blockGasLimit, margin), fees }
+    const checked = Result.flatMap(withinBudget(limits, funds, bid), () => withinBalance(funds, bid, value))
+    if (Result.isSuccess(checked) || margin <= least) return checked
+  }
+}
 
 /**
  * The bid for a transaction. At its worst price, it fits into the budget and the balance.
@@ -117,13 +129,9 @@ export const ifAffordable = (limits: SenderLimits, funds: Funds, bid: Bid, value
 export const bidFor = (
   limits: SenderLimits,
   funds: Funds,
-  { bound = stopLoss(limits.maxFeePerGas), gas, value = 0n }: Candidate,
+  { bound = stopLoss(limits.maxFeePerGas), ...candidate }: Candidate,
   pending?: Fees
-): Result.Result<Bid, NoBid> =>
-  feesFor(limits, funds.market, bound, pending).pipe(
-    Result.map((fees): Bid => ({ gas: gasLimit(gas, funds.market.blockGasLimit), fees })),
-    Result.flatMap((bid) => ifAffordable(limits, funds, bid, value))
-  )
+): Result.Result<Bid, NoBid> => Result.flatMap(feesFor(limits, funds.market, bound, pending), (fees) => widestBid(limits, funds, candidate, fees))
 
 /**
  * The bid for an empty transaction that takes the place of another one.

@@ -8,6 +8,7 @@ import { Schema } from "effect"
 import type { Hold } from "./Activity.ts"
 import type { GasMarket } from "./GasPolicy.ts"
 import { OutgoingKind } from "./Outgoing.ts"
+import { pauseEnd } from "./Reverts.ts"
 
 /** How a nonce that this node signed for was used. */
 export const Outcome = Schema.Literals([
@@ -70,12 +71,8 @@ export const overBudget = (budget: bigint, spendings: ReadonlyArray<Cost>, neede
   return { _tag: "BudgetSpent", budget, spent, needed, resumesAt: leaving === undefined ? null : leaving.at + day }
 }
 
-/** So many reverts in a row, and a kind of transaction rests. */
-const mostReverts = 3
-const firstRest = 10 * 60 * 1_000
-
 /**
- * Until when a kind of transaction rests; `undefined` if it does not. Every further revert doubles the time, up to a day.
+ * Until when a kind of transaction rests; `undefined` if it does not. Lost races count, too: each one costs gas.
  *
  * @param spendings with all reverts since the last success, also those that are older than a day
  * @param retriedAt when the operator last ended the pauses
@@ -85,10 +82,9 @@ export const restOf = (kind: OutgoingKind, spendings: ReadonlyArray<Spending>, n
     .toSorted((a, b) => b.nonce - a.nonce)
   const done = own.findIndex(({ outcome }) => outcome === "done")
   const reverts = done < 0 ? own.length : done
-  if (reverts < mostReverts || own[0]!.at <= retriedAt) return undefined
-  const [{ at }, rest] = [own[0]!, Math.min(firstRest * 2 ** (reverts - mostReverts), day)]
-  // A time in the future was stored while the clock was ahead, and must not prolong the rest by that much.
-  return Math.abs(now - at) >= rest ? undefined : { _tag: "RepeatedReverts", kind, reverts, resumesAt: at + rest }
+  if (reverts === 0 || own[0]!.at <= retriedAt) return undefined
+  const resumesAt = pauseEnd(reverts, own[0]!.at, now, day)
+  return resumesAt === undefined ? undefined : { _tag: "RepeatedReverts", kind, reverts, resumesAt }
 }
 
 /** The number of updates below which a balance is low. */

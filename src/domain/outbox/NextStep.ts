@@ -10,13 +10,14 @@
  * a rival's pending transaction. After it has cancelled an update that L1 kept refusing, it avoids that size for five
  * minutes to an hour.
  */
-import { Result } from "effect"
+import { Result, Struct } from "effect"
 import type { TransactionHash } from "../Hash.ts"
 import type { Hold, OutboxActivity } from "./Activity.ts"
 import { type Bid, bidFor, cancellationBid, type Funds, marketWithin, type NoBid, savesLastRaises, type SenderLimits } from "./Bid.ts"
 import { countedCost, type Outcome, restOf, type Spending } from "./Budget.ts"
 import { type Fees, type GasPolicy, isLossLimit, type PriceBound, priceLimit, stopLoss, worthLimit } from "./GasPolicy.ts"
 import type { Outgoing, OutgoingKind } from "./Outgoing.ts"
+import { type Lessons, marginFor } from "./Reverts.ts"
 import { maxCallBytes } from "./TransactionSize.ts"
 
 /** The operator's settings for the account. */
@@ -40,6 +41,7 @@ export interface AccountFacts extends Funds {
   readonly spendings: ReadonlyArray<Spending>
   /** When the operator last ended the pauses. */
   readonly retriedAt?: number
+  readonly lessons?: Lessons
 }
 
 /** The receipt of one of a transaction's variants. */
@@ -47,6 +49,7 @@ export interface Inclusion {
   readonly hash: TransactionHash
   readonly block: number
   readonly succeeded: boolean
+  readonly gasUsed: bigint
   readonly cost: bigint
   readonly cancels: boolean
 }
@@ -120,15 +123,19 @@ export const firstOffer = (
   overdue: boolean
 ): Result.Result<Bid, Hold> => {
   const { bytes = 0, gas, kind } = weight
-  const { nextNonce, now, pendingNonce, spendings } = facts
+  const { lessons = {}, nextNonce, now, pendingNonce, spendings } = facts
   if (bytes > maxCallBytes) return Result.fail({ _tag: "TransactionTooLarge", kind, bytes, most: maxCallBytes })
   if (pendingNonce > nextNonce) return Result.fail({ _tag: "ForeignTransaction", nonce: nextNonce })
   const rest = restOf(kind, spendings, now, facts.retriedAt)
-  if (rest !== undefined) return Result.fail(rest)
+  const lastRevert = lessons[kind] && Struct.pick(lessons[kind], ["transaction", "outOfGas"])
+  if (rest !== undefined) return Result.fail({ ...rest, ...lastRevert })
   const bound = boundOf(policy, weight, overdue)
   const low = lowOffer(policy, facts, weight, bound)
-  return low === undefined ? bidFor(policy, facts, { gas, bound }) : Result.succeed(low)
+  return low === undefined ? bidOf(policy, facts, weight, bound) : Result.succeed(low)
 }
+
+const bidOf = (policy: OutboxPolicy, facts: AccountFacts, { gas, kind }: Weight, bound: PriceBound, pending?: Fees) =>
+  bidFor(policy, facts, { gas, bound, margin: marginFor(facts.lessons ?? {}, kind, facts.now) }, pending)
 
 /** The settlement fund refunds an eighth beyond the base fee (RW-11). */
 const lowTipAt = (policy: OutboxPolicy, baseFee: bigint): bigint => marketWithin(policy, { baseFee, priorityFee: baseFee / 8n }).priorityFee
@@ -144,8 +151,8 @@ const lowOffer = (policy: OutboxPolicy, facts: AccountFacts, weight: Weight, bou
   if (kind !== "update" || worth === null || gas * (baseFee + priorityFee) <= worth) return undefined
   const market = { ...facts.market, priorityFee: lowTipAt(policy, baseFee) }
   if (market.priorityFee >= priorityFee) return undefined
-  const low = Result.getOrUndefined(bidFor(policy, { ...facts, market }, { gas, bound }))
-  const replacement = low && bidFor(policy, facts, { gas, bound: boundOf(policy, weight, true) }, low.fees)
+  const low = Result.getOrUndefined(bidOf(policy, { ...facts, market }, weight, bound))
+  const replacement = low && bidOf(policy, facts, weight, boundOf(policy, weight, true), low.fees)
   return replacement && Result.isSuccess(replacement) ? low : undefined
 }
 
@@ -268,10 +275,10 @@ const speedUp = (situation: Situation): Step => {
 const replace = (situation: Situation, because = "L1 did not include it for less"): Step => {
   const { account, flight: { call, fees, outgoing: { cancelled, kind, mustPay, worth } }, overdue, policy } = situation
   if (cancelled || Result.isFailure(call)) return cancel(situation, because)
-  const gas = call.success
+  const weight = { gas: call.success, kind, worth, mustPay }
   // If a low offer waited for the patience, rivals would send their updates too.
-  const bound = boundOf(policy, { gas, kind, worth, mustPay }, overdue || isLowOffer(policy, account, fees))
-  return Result.match(bidFor(policy, account, { gas, bound }, fees), {
+  const bound = boundOf(policy, weight, overdue || isLowOffer(policy, account, fees))
+  return Result.match(bidOf(policy, account, weight, bound, fees), {
     onSuccess: (bid): Step => ({ _tag: "Sign", undo: false, because, ...bid }),
     onFailure: (hold) => withoutReplacement(situation, hold)
   })

@@ -11,16 +11,25 @@ export const maxCallBytes = 128 * 1_024 - 200
 /** The gas of an empty transaction. */
 export const emptyGas = 21_000n
 
+/** A gas limit in percent of the estimate: a fifth more, because the state can change until the inclusion. */
+export const usualMargin = 120
+
+/** A sender offers the wanted margin if it can afford that, and never less than the least one. */
+export interface Margin {
+  readonly wanted: number
+  readonly least: number
+}
+
 /**
- * The gas limit for an estimate: a fifth more, because the state can change until the inclusion.
+ * The gas limit for an estimate.
  *
  * The margin never lifts the limit over the cap, or over what a block holds. An estimate above the
  * cap shows that the chain has none.
  *
  * @param blockGasLimit that of the newest block. The next blocks may have slightly less.
  */
-export const gasLimit = (estimate: bigint, blockGasLimit?: bigint): bigint => {
-  let limit = (estimate * 12n) / 10n
+export const gasLimit = (estimate: bigint, blockGasLimit?: bigint, margin: number = usualMargin): bigint => {
+  let limit = (estimate * BigInt(margin)) / 100n
   if (estimate <= gasCap && limit > gasCap) limit = gasCap
   const inBlock = blockGasLimit === undefined ? limit : blockGasLimit - blockGasLimit / 100n
   if (limit > inBlock) limit = inBlock

@@ -246,14 +246,17 @@ class Rounds {
     })
   }
 
-  #send(payment: ReadonlyArray<TxCandidate>, chain: Chain, { epoch, nonce }: PosterState): Step<void> {
+  #send(payment: ReadonlyArray<TxCandidate>, chain: Chain, { epoch, head, nonce, seen }: PosterState): Step<void> {
     return Effect.gen({ self: this }, function*() {
-      const calls = [...payment, ...yield* registrationsOf(this.#options.deployment.registry, chain)]
-      const outcome = yield* (yield* TxManager).offer(nonce, calls)
+      const txManager = yield* TxManager
+      const race = [head, epoch, seen.generation].join()
+      const registrations = yield* registrationsOf(this.#options.deployment.registry, chain)
+      const outcome = yield* txManager.offer(nonce, [...payment, ...registrations.map((each) => ({ ...each, race }))])
       if (outcome === "included") this.#lostIn = undefined
       if (outcome !== "lost") return
       this.#lostIn = epoch
-      yield* this.#tracker.failed({ message: `L1 has reverted or replaced a transaction from nonce ${nonce} on` })
+      const replaced = `L1 has replaced a transaction from nonce ${nonce} on`
+      yield* this.#tracker.failed({ message: (yield* txManager.lastRevert) ?? replaced })
     })
   }
 }

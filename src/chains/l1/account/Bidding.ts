@@ -7,7 +7,8 @@ import { ether, gwei } from "../../../domain/Ether.ts"
 import { type Bid, marketWithin, type NoBid, type SenderLimits, worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type Fees, type GasMarket, usualMaxFeePerGas, usualMaxPriorityFeePerGas } from "../../../domain/outbox/GasPolicy.ts"
 import { type LastOffer, type NextBid, nextBid, type Outbid, type Purpose } from "./NextBid.ts"
-import { emptyGas, gasLimit } from "../../../domain/outbox/TransactionSize.ts"
+import type { Attempt } from "../../../domain/outbox/Reverts.ts"
+import { emptyGas, gasLimit, type Margin, usualMargin } from "../../../domain/outbox/TransactionSize.ts"
 import type { SignedTransaction } from "../L1.ts"
 import { aboutMempool, outbid } from "../providers/ErrorWords.ts"
 import type { L1Account, Transaction } from "./L1Account.ts"
@@ -41,6 +42,10 @@ export interface TxCandidate {
   readonly purpose?: Purpose
   /** Marks a transaction that can wait. Each offer leaves the ether for so much gas, and half of the daily budget. */
   readonly keptGas?: bigint
+  /** Names the state that a rival changes by making the call first. Only reverts in one race lead to a pause. */
+  readonly race?: string
+  /** Default: the usual one. */
+  readonly margin?: Margin
 }
 
 export const limitsOf = (by: FeeLimits): SenderLimits => ({
@@ -75,8 +80,14 @@ const explainOutbid = ({ fees }: Outbid): string =>
   `${gwei(fees.maxPriorityFeePerGas)} do not replace it. Wait until that is included, or raise maxFeePerGas and ` +
   "maxPriorityFeePerGas"
 
+export interface Included extends Attempt {
+  /** L1's newest estimate of its gas. */
+  readonly estimate: bigint
+}
+
 interface Offer extends LastOffer {
   readonly signed: SignedTransaction
+  readonly gas: bigint
 }
 
 type Step<A> = Effect.fn.Return<A, L1StepFailed>
@@ -93,6 +104,7 @@ export class Bidding {
   /** Why the transaction was late when it was last overdue. */
   #delay: string | undefined
   #turnedAway: string | undefined
+  #estimate = 0n
   /** L1's words about the last offer that it has refused, while they can explain the wait. */
   #refusal: string | undefined
   /** The provider's fee cap in wei, once it has refused an offer, and that offer's gas limit. */
@@ -158,15 +170,16 @@ export class Bidding {
     return this.#offers.at(-1)?.isTaken === true
   })
 
-  /** Counts the included offer by its receipt, and returns whether it has succeeded. Without one, the worst cost stays. */
-  readonly close = Effect.fnUntraced(function*(this: Bidding): Step<boolean> {
-    for (const { signed } of this.#offers.toReversed()) {
+  /** Counts the included offer by its receipt, and returns that offer. Without a receipt, the worst cost stays. */
+  readonly close = Effect.fnUntraced(function*(this: Bidding): Step<Included | undefined> {
+    const margin = this.#candidate.margin?.wanted ?? usualMargin
+    for (const { gas, signed } of this.#offers.toReversed()) {
       const receipt = yield* Effect.result(this.#account.receipt(signed.hash))
       if (Result.isFailure(receipt)) continue
       if (this.#limits.budget !== undefined) yield* countPaid(this.#limits.budget, this.#slot, receipt.success.cost)
-      return receipt.success.succeeded
+      return { ...receipt.success, transaction: signed.hash, gasLimit: gas, margin, estimate: this.#estimate }
     }
-    return false
+    return undefined
   })
 
   #isUsed(block: "latest" | "pending"): Effect.Effect<boolean, L1StepFailed> {
@@ -205,19 +218,20 @@ export class Bidding {
     market: GasMarket,
     last: Offer | undefined
   ): Step<NextBid> {
-    const { estimate, keptGas, purpose = { _tag: "Final" }, step, transaction } = this.#candidate
+    const { estimate, keptGas, margin, purpose = { _tag: "Final" }, step, transaction } = this.#candidate
     const { value = 0n } = transaction
     const balance = yield* named(step, this.#account.balanceAt("latest"))
     // L1 does not estimate a transfer of more than the account has.
     const gas = balance < value ? emptyGas : yield* estimate ?? named(step, this.#account.estimateGas(transaction))
+    this.#estimate = gas
     const spendings = yield* spendingsBeside(this.#limits.budget, this.#slot)
     const funds = { now: yield* Clock.currentTimeMillis, market, balance, spendings }
-    const limits = this.#limitsFor(gasLimit(gas, market.blockGasLimit))
-    if (keptGas === undefined) return nextBid(limits, funds, { gas, value }, purpose, last)
+    const limits = this.#limitsFor(gasLimit(gas, market.blockGasLimit, margin?.wanted))
+    if (keptGas === undefined) return nextBid(limits, funds, { gas, value, margin }, purpose, last)
     const { baseFee, priorityFee } = marketWithin(limits, market)
     const spare = max(balance - keptGas * (baseFee + priorityFee), 0n)
     const dailyBudget = limits.dailyBudget && limits.dailyBudget / 2n
-    return nextBid({ ...limits, dailyBudget }, { ...funds, balance: spare }, { gas, value }, purpose, last)
+    return nextBid({ ...limits, dailyBudget }, { ...funds, balance: spare }, { gas, value, margin }, purpose, last)
   })
 
   #limitsFor(gas: bigint): SenderLimits {
@@ -255,7 +269,7 @@ export class Bidding {
     if (Result.isSuccess(sent)) {
       // A fee cap also bounds all later offers.
       if (this.#capped === undefined) this.#refusal = undefined
-      return { signed, fees: bid.fees, isTaken: true }
+      return { signed, ...bid, isTaken: true }
     }
     const { _tag, reason } = sent.failure
     if (_tag === "TransactionRefused" && this.isOffered) this.#refusal = reason
@@ -268,6 +282,6 @@ export class Bidding {
     const isOutbid = outbid.test(reason)
     if (!isOutbid && _tag === "TransactionRefused" && aboutMempool.test(reason)) return reason
     if (!isOutbid && !(yield* this.#isUsed("pending"))) return yield* new L1StepFailed({ step, reason })
-    return { signed, fees: bid.fees, isTaken: _tag !== "TransactionRefused" }
+    return { signed, ...bid, isTaken: _tag !== "TransactionRefused" }
   })
 }

@@ -39,10 +39,12 @@ export class L1Account extends Context.Service<L1Account, {
   readonly gasMarket: Step<GasMarket>
   /** Fails with the contract's error if L1 would revert the transaction. */
   readonly estimateGas: (transaction: Transaction) => Step<bigint>
+  /** Whether the transaction would succeed with this gas limit. Without it, estimates are believed. */
+  readonly fitsInto?: (transaction: Transaction, gas: bigint) => Effect.Effect<boolean>
   readonly sign: (transaction: NumberedTransaction, bid: Bid) => Step<SignedTransaction>
   readonly send: (transaction: SignedTransaction) => Effect.Effect<void, TransactionRefused | L1StepFailed>
   /** Fails if L1 shows none. */
-  readonly receipt: (hash: TransactionHash) => Step<Pick<Receipt, "cost" | "succeeded">>
+  readonly receipt: (hash: TransactionHash) => Step<Pick<Receipt, "cost" | "gasUsed" | "succeeded">>
   readonly withLock: (urgent: boolean) => <A, E, R>(work: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
 }>()("lignum/L1Account") {
   static readonly layer = (signer: LocalAccount): Layer.Layer<L1Account, never, L1Client> => Layer.effect(L1Account, L1Client.useSync((l1) => make(l1, signer)))
@@ -70,6 +72,7 @@ const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccou
     balanceAt: (block) => onL1Step("reading the account's balance", () => reader.getBalance(at(block))),
     gasMarket: onL1Step("reading the price of gas", () => marketOf(reader)),
     estimateGas: (transaction) => onL1Step("estimating gas", () => reader.estimateGas({ ...transaction, account: address, blockTag: "latest" })),
+    fitsInto: (transaction, gas) => Effect.isSuccess(onL1Step("trying a gas limit", () => reader.call({ ...transaction, account: address, gas }))),
     sign: (transaction, { fees, gas }) =>
       Effect.mapBoth(signed(() => signer.signTransaction({ type: "eip1559", chainId, ...transaction, gas, ...fees })), {
         onFailure: ({ message }) => new L1StepFailed({ step: "signing", reason: message }),
@@ -88,7 +91,7 @@ const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccou
     receipt: (hash) =>
       onL1Step("reading a receipt", async () => {
         const { effectiveGasPrice, gasUsed, status } = await reader.getTransactionReceipt({ hash })
-        return { succeeded: status === "success", cost: BigInt(gasUsed) * effectiveGasPrice }
+        return { succeeded: status === "success", gasUsed, cost: BigInt(gasUsed) * effectiveGasPrice }
       }),
     withLock: (urgent) => withAccountLock(address, urls, urgent)
   }

@@ -9,9 +9,8 @@
 import { Result } from "effect"
 import { max, min } from "effect/BigInt"
 import type { Bid, Candidate, Funds, NoBid, SenderLimits } from "../../../domain/outbox/Bid.ts"
-import { bidFor, ifAffordable, marketWithin, savesLastRaises } from "../../../domain/outbox/Bid.ts"
+import { bidFor, marketWithin, savesLastRaises, widestBid } from "../../../domain/outbox/Bid.ts"
 import { type Fees, raised, stopLoss } from "../../../domain/outbox/GasPolicy.ts"
-import { gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 
 export interface LastOffer {
   readonly fees: Fees
@@ -57,7 +56,7 @@ const stepsAbove = (refused: Fees, usual: Fees, ceiling: Fees): ReadonlyArray<Fe
 const outbid = (
   limits: SenderLimits,
   funds: Funds,
-  { gas, value = 0n }: Candidate,
+  candidate: Candidate,
   refused: Fees,
   ceilings: ReadonlyArray<Fees>
 ): NextBid => {
@@ -65,7 +64,7 @@ const outbid = (
   const usual: Fees = { maxFeePerGas: 2n * baseFee + priorityFee, maxPriorityFeePerGas: priorityFee }
   const bids = ceilings
     .flatMap((ceiling) => stepsAbove(refused, usual, ceiling))
-    .map((fees) => ifAffordable(limits, funds, { gas: gasLimit(gas, funds.market.blockGasLimit), fees }, value))
+    .map((fees) => widestBid(limits, funds, candidate, fees))
   return bids.find(Result.isSuccess) ?? bids.at(-1) ?? Result.fail({ _tag: "Outbid", fees: refused })
 }
 

@@ -9,16 +9,18 @@
  * seconds. So the manager leaves a foreign transaction alone until that is overdue, outbids it once, and from then on
  * raises only its own last offer.
  */
-import { Array, Context, Duration, Effect, Layer } from "effect"
+import { Array, Clock, Context, Duration, Effect, Layer } from "effect"
 import { isDevelopmentChain } from "../../../domain/DevelopmentChain.ts"
 import { ether } from "../../../domain/Ether.ts"
 import type { Fees } from "../../../domain/outbox/GasPolicy.ts"
-import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
+import { mostReverts } from "../../../domain/outbox/Reverts.ts"
+import { emptyGas, gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 import { pauseAfter, retry } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { L1StepFailed, named } from "./AccountSteps.ts"
 import { Bidding, type FeeLimits, type TxCandidate } from "./Bidding.ts"
 import { L1Account, type Transaction } from "./L1Account.ts"
+import { RevertRows, type Row } from "./RevertRows.ts"
 
 export interface TxLimits extends FeeLimits {
   /** How long a transaction may stay pending before it is replaced. Default: {@link ReplaceAfter}. */
@@ -49,7 +51,10 @@ export interface Goal<E, R> {
   readonly step: string
   /** What to send as of a block, in which the account has this nonce. Undefined if the goal is reached there. */
   readonly missing: (block: bigint, nonce: number) => Effect.Effect<Missing | undefined, E | L1StepFailed, R>
-  /** How many nonces it may use. Default: 1, so that it pays once even if L1 never admits the payment. */
+  /**
+   * How many nonces it may use. Default: 1, so that it pays once even if L1 never admits the payment.
+   * A transaction that has run out of gas is sent again besides, twice at most.
+   */
   readonly nonces?: number
   /** The error if no nonce is left. Default: one that says to look at the account. */
   readonly onSpent?: (missing: Missing, outcome: Outcome | undefined) => E
@@ -69,7 +74,8 @@ export class TxManager extends Context.Service<TxManager, {
   /**
    * Offers transactions with consecutive nonces, and replaces them at higher fees until L1 has used the first nonce.
    * It is for a caller that follows L1 for ever. L1 may include any part of them, so look at its state afterwards.
-   * Fails if L1 would refuse the first one, or if the limits do not allow it.
+   * Fails if L1 would refuse the first one, or if the limits do not allow it. Leaves out those that pause after
+   * repeated reverts, and fails if none is left.
    */
   readonly offer: (nonce: number, candidates: ReadonlyArray<TxCandidate>) => Effect.Effect<Outcome, L1StepFailed>
   /**
@@ -79,6 +85,8 @@ export class TxManager extends Context.Service<TxManager, {
   readonly cancel: (step: string) => Effect.Effect<void, L1StepFailed>
   /** Says what it waits for, in words that follow "waits for". Undefined while it sends nothing. */
   readonly waitsFor: Effect.Effect<string | undefined>
+  /** Names the first transaction of the last offer that L1 has reverted. */
+  readonly lastRevert: Effect.Effect<string | undefined>
   /** In milliseconds. */
   readonly replaceAfter: number
 }>()("lignum/TxManager") {
@@ -120,6 +128,8 @@ class Manager {
   #due = { nonce: -1, at: 0 }
   /** The newest fees that `offer` has signed with each nonce that L1 may not have used yet. */
   readonly #signed = new Map<number, Fees>()
+  readonly #reverts = new RevertRows()
+  #reverted: Row | undefined
 
   constructor(account: L1Account["Service"], limits: TxLimits, replaceAfter: number) {
     this.#account = account
@@ -129,8 +139,10 @@ class Manager {
 
   readonly waitsFor: Effect.Effect<string | undefined> = Effect.sync(() => this.#describe?.())
 
-  readonly offer = (nonce: number, candidates: ReadonlyArray<TxCandidate>): Effect.Effect<Outcome, L1StepFailed> =>
-    Effect.suspend(() => {
+  readonly lastRevert: Effect.Effect<string | undefined> = Effect.sync(() => this.#reverted?.reason)
+
+  readonly offer = (nonce: number, wanted: ReadonlyArray<TxCandidate>): Effect.Effect<Outcome, L1StepFailed> =>
+    Effect.flatMap(this.#reverts.allowedOf(wanted), (candidates) => {
       for (const used of this.#signed.keys()) if (used < nonce) this.#signed.delete(used)
       const revocable = candidates.map((each, index): TxCandidate => ({
         ...each,
@@ -212,6 +224,7 @@ class Manager {
   #include<E, R>(goal: Goal<E, R>, offered: Map<number, Sent>) {
     return Effect.gen({ self: this }, function*() {
       let rereads = 0
+      let widenings = 0
       while (true) {
         const reading = yield* offered.size === 0 ? this.#read(goal) : retry(this.#read(goal), rereading)
         const { block, missing, nonce } = reading
@@ -229,13 +242,16 @@ class Manager {
         }
         if (isUnexpected && (planned !== undefined || offered.size >= (goal.nonces ?? 1))) {
           const { outcome, value = 0n } = offered.get(planned ?? Math.max(...offered.keys())) ?? {}
-          const reason = `L1 does not show the transaction, which paid ${ether(value)}, or has another one ` +
-            `in its place. Look at the transactions of ${this.#account.address} before you run this again`
+          const reason = this.#reverted?.reason ??
+            `L1 does not show the transaction, which paid ${ether(value)}, or has another one ` +
+              `in its place. Look at the transactions of ${this.#account.address} before you run this again`
           return yield* Effect.fail(goal.onSpent?.(missing, outcome) ?? new L1StepFailed({ step, reason }))
         }
         if (goal.beforeOffer !== undefined) yield* goal.beforeOffer(nonce, BigInt(block))
-        const offer = yield* Effect.result(this.#offer(nonce, [{ step, transaction }]))
+        const trial = planned === undefined ? {} : { estimate: named(step, this.#triedEstimate(transaction)) }
+        const offer = yield* Effect.result(this.#offer(nonce, [{ step, transaction, ...trial }]))
         if (offer._tag === "Success") {
+          if (planned === undefined && this.#reverted?.outOfGas && ++widenings < mostReverts) continue
           // The account's node may have used the nonce first. Then nothing was paid, and the next one is as good.
           if (offer.success !== "unsent") offered.set(nonce, { ...missing, outcome: offer.success })
           continue
@@ -244,6 +260,18 @@ class Manager {
         const later = yield* Effect.mapError(this.#read(goal), () => offer.failure)
         return later.missing === undefined ? later : yield* offer.failure
       }
+    })
+  }
+
+  /** A planned nonce allows no second attempt, so its gas limit is tried first. If none works, the estimate stays. */
+  #triedEstimate(transaction: Transaction): Effect.Effect<bigint, L1StepFailed> {
+    return Effect.gen({ self: this }, function*() {
+      const { estimateGas, fitsInto = () => Effect.succeed(true) } = this.#account
+      const estimate = yield* estimateGas(transaction)
+      for (let gas = estimate; gas < 10n * estimate; gas += gas / 2n + 1n) {
+        if (yield* fitsInto(transaction, gasLimit(gas))) return gas
+      }
+      return estimate
     })
   }
 
@@ -271,14 +299,22 @@ class Manager {
   /** @param cancels whether each of them must replace what is pending at once */
   #offer(nonce: number, candidates: ReadonlyArray<TxCandidate>, cancels = false): Effect.Effect<Outcome, L1StepFailed> {
     return Effect.gen({ self: this }, function*() {
-      const burst = candidates.map((each, index) => new Bidding(this.#account, this.#limits, each, nonce + index))
+      const now = yield* Clock.currentTimeMillis
+      const burst = candidates.map((each, index) => {
+        const widened = cancels ? each : { ...each, margin: this.#reverts.marginFor(each, now) }
+        return new Bidding(this.#account, this.#limits, widened, nonce + index)
+      })
+      this.#reverted = undefined
       if (!Array.isArrayNonEmpty(burst)) return "unsent"
       this.#describe = () => burst[0].describe()
       const next = yield* this.#offerUntilUsed(burst, cancels)
       this.#due = { nonce: -1, at: 0 }
       const decided = burst.filter((each) => each.isOffered && each.nonce < next)
       if (decided.length === 0) return burst[0].isOffered ? "pending" : "unsent"
-      return (yield* Effect.forEach(decided, (each) => each.close())).every(Boolean) ? "included" : "lost"
+      const attempts = yield* Effect.forEach(decided, (each) => each.close())
+      const offered = decided.map((each) => candidates[each.nonce - nonce]!)
+      if (!cancels) this.#reverted = yield* this.#reverts.record(Array.zip(offered, attempts))
+      return attempts.every((each) => each?.succeeded) ? "included" : "lost"
     }).pipe(Effect.ensuring(Effect.sync(() => this.#describe = undefined)))
   }
 

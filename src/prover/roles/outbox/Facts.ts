@@ -9,6 +9,7 @@ import type { AccountFacts, FlightFacts, Inclusion } from "../../../domain/outbo
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { lastRetry } from "../../store/LastRetry.ts"
+import { readLessons } from "./Lessons.ts"
 import type { Sender } from "./Sender.ts"
 
 /** How long the facts of an L1 block may be used for a first estimate, in milliseconds. */
@@ -30,7 +31,8 @@ export const readAccount = Effect.fnUntraced(function*(sender: Sender): Effect.f
     { balance, market: gasMarket, nextNonce, pendingNonce, spendings: readSpendings(sender, now), retriedAt: lastRetry(sender.store) },
     { concurrency: "unbounded" }
   )
-  memory.account = { facts: { now, block, ...read }, blockHash: block.hash, at }
+  const lessons = yield* readLessons(sender)
+  memory.account = { facts: { now, block, lessons, ...read }, blockHash: block.hash, at }
   return memory.account.facts
 })
 

@@ -9,9 +9,11 @@ import { worstCostOf } from "../../../domain/outbox/Bid.ts"
 import { type AccountFacts, explainsRefusal, type FlightFacts, nextStep, type Step } from "../../../domain/outbox/NextStep.ts"
 import { Variant } from "../../../domain/outbox/Outgoing.ts"
 import { afterRefusal } from "../../../domain/outbox/Refusal.ts"
+import { explainRevert, learn, type Lessons, marginFor } from "../../../domain/outbox/Reverts.ts"
 import { countTransaction } from "../../../platform/telemetry/Measures.ts"
 import { logEvent } from "../../../platform/telemetry/Log.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
+import { putLessons } from "./Lessons.ts"
 import { awaitSignature, publish, reportHold, type Sender } from "./Sender.ts"
 import { shortAmount } from "../../../domain/Ether.ts"
 import type { Fence } from "../../store/Fence.ts"
@@ -91,14 +93,27 @@ const sign = Effect.fnUntraced(function*(sender: Sender, round: Round, step: Ste
   yield* Effect.logInfo(`${subject} is ${undo ? "cancelled" : "sent"} at ${shortAmount(fees.maxFeePerGas)} per gas: ${because}`)
 })
 
-const conclude = Effect.fnUntraced(function*(
-  sender: Sender,
-  { flight: { included, outgoing } }: Round,
-  { cost, outcome, paid }: StepOf<"Conclude">
-) {
+const learnFrom = Effect.fnUntraced(function*(sender: Sender, { account, flight }: Round): Effect.fn.Return<Lessons> {
+  const { lessons = {}, now, spendings } = account
+  const { included, outgoing: { kind, nonce, variants } } = flight
+  if (included === undefined || included.cancels) return lessons
+  const signed = { ...variants.find(({ hash }) => hash === included.hash)!, nonce }
+  const gasLimit = sender.l1.worstCost(signed) / (sender.l1.feesOf(signed).maxFeePerGas || 1n)
+  const attempt = { ...included, transaction: included.hash, gasLimit, margin: marginFor(lessons, kind, now).wanted }
+  const isRepeated = spendings.some((each) => each.nonce === nonce - 1 && each.outcome === "reverted")
+  const learned = learn(lessons, kind, attempt, isRepeated, Math.floor(now))
+  if (learned[kind] !== lessons[kind]) yield* putLessons(sender, learned)
+  return learned
+})
+
+const conclude = Effect.fnUntraced(function*(sender: Sender, round: Round, step: StepOf<"Conclude">) {
+  const { cost, outcome, paid } = step
+  const { included, outgoing } = round.flight
   const { memory, store } = sender
   const { id, kind, subject } = outgoing
   const transaction = included?.hash ?? outgoing.newest.hash
+  // Before the nonce is free, so that no host signs the retry without the lesson.
+  const outOfGas = (yield* learnFrom(sender, round))[kind]?.outOfGas
   yield* store.settleOutgoing(id, outcome === "done" ? "confirmed" : "abandoned", { outcome, cost, paid })
   memory.account = undefined
   memory.balanceCheckedAt = undefined
@@ -108,7 +123,9 @@ const conclude = Effect.fnUntraced(function*(
   yield* publish(sender, { pending: undefined, lastEnded: { outgoing, succeeded, paid, transaction } })
   if (succeeded) yield* logEvent("TransactionConfirmed", "transaction is confirmed", { subject, transaction })
   if (outcome === "undone") yield* Effect.logInfo(`${subject} was cancelled at a cost of ${shortAmount(paid)}`)
-  if (outcome === "reverted") yield* Effect.logWarning(`${subject} was reverted on L1`)
+  if (outcome === "reverted") {
+    yield* Effect.logWarning(`${subject} was reverted on L1: ${explainRevert(transaction, outOfGas)}`)
+  }
   if (outcome === "foreign") {
     yield* Effect.logWarning(
       `${subject} was abandoned: its nonce is used by another transaction, or out of reach. ` +

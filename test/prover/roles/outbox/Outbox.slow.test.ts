@@ -29,6 +29,7 @@ import { noteRetry } from "../../../../src/prover/store/LastRetry.ts"
 import { Store } from "../../../../src/prover/store/Store.ts"
 import { prover } from "../../../domain/builders.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
+import { lowEstimates } from "../../../support/lowEstimates.ts"
 import { account, firstRollup, gwei, headerOf, Knobs, modelPorts, modelSettling, refOf, strangersProof } from "../model.ts"
 import { activityOf } from "../outboxState.ts"
 
@@ -373,6 +374,24 @@ describe("ND-3: the hot account", () => {
       yield* bringForward(next, isFree)
       yield* noteRetry
       yield* (yield* flagging()).flag("after the operator's retry")
+    })))
+
+  virtual("after a transaction has run out of gas, another process signs with a wider limit", () =>
+    inModel(Effect.gen(function*() {
+      const low = lowEstimates(yield* L1, 65n)
+      for (const key of ["1", "2"]) {
+        const outbox = yield* Effect.provideService(flagging(), L1, low)
+        yield* Effect.andThen(outbox.flag(key), bringForward(outbox, isFree))
+      }
+      assert.deepStrictEqual((yield* spent).map(({ outcome }) => outcome), ["reverted", "done"])
+    })))
+
+  virtual("if no limit is wide enough, the rest names the transaction and its gas", () =>
+    inModel(Effect.gen(function*() {
+      const outbox = yield* Effect.provideService(flagging(), L1, lowEstimates(yield* L1, 1n))
+      for (const key of ["1", "2", "3"]) yield* Effect.andThen(outbox.flag(key), bringForward(outbox, isFree))
+      const { message } = yield* Effect.flip(outbox.flag("4"))
+      assert.include(message, `the transaction ${(yield* included).at(-1).hash} ran out of gas`)
     })))
 
   virtual("a stored transaction that this node did not sign is refused with an alarm, and does not hold up others", () =>

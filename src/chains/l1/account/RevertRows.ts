@@ -1,0 +1,93 @@
+/**
+ * What a `TxManager` remembers of its reverts, by the rules of `domain/outbox/Reverts.ts`. A kind of transaction is
+ * a contract's function.
+ *
+ * Any account may register a checkpoint first, or make a payment need more gas. A pause after such reverts would let a
+ * stranger stop the rollup. So a row of reverts begins anew if the race is another one, or if L1's estimate has risen
+ * above the limit that failed.
+ */
+import { Array, Clock, Effect } from "effect"
+import { explainRevert, learn, type Lessons, marginFor, mostReverts, pauseEnd } from "../../../domain/outbox/Reverts.ts"
+import type { Margin } from "../../../domain/outbox/TransactionSize.ts"
+import { observeIfWatched } from "../../../platform/telemetry/Alarms.ts"
+import { L1StepFailed } from "./AccountSteps.ts"
+import type { Included, TxCandidate } from "./Bidding.ts"
+
+export interface Row {
+  readonly race: string | undefined
+  readonly reverts: number
+  readonly gasLimit: bigint
+  readonly at: number
+  readonly outOfGas: boolean
+  /** Names the newest transaction, and says how it failed. */
+  readonly reason: string
+}
+
+/** Checkpoints wait meanwhile, so the pause does not grow. */
+const pauseLength = 9 * 60_000
+
+const kindOf = ({ transaction: { data, to } }: TxCandidate): string => `${to} ${data.slice(0, 10)}`
+
+export class RevertRows {
+  #lessons: Lessons = {}
+  readonly #rows = new Map<string, Row>()
+
+  marginFor(candidate: TxCandidate, now: number): Margin {
+    return marginFor(this.#lessons, kindOf(candidate), now)
+  }
+
+  /** Leaves out the kinds that pause. After a revert, one transaction of a kind shows whether the others would work. */
+  allowedOf(wanted: ReadonlyArray<TxCandidate>): Effect.Effect<ReadonlyArray<TxCandidate>, L1StepFailed> {
+    return Effect.flatMap(Clock.currentTimeMillis, (now) => {
+      const tried = Array.dedupeWith(wanted, (a, b) => kindOf(a) === kindOf(b) && this.#rowOf(a) !== undefined)
+      const pauses = tried.map((each) => this.#pauseOf(each, now))
+      const allowed = tried.filter((_, index) => pauses[index] === undefined)
+      return allowed.length === 0 && pauses[0] ? Effect.fail(pauses[0]) : Effect.succeed(allowed)
+    })
+  }
+
+  /** Learns from a burst, and returns its first revert. Later reverts of the same kind only follow from that one. */
+  readonly record = Effect.fnUntraced(function*(
+    this: RevertRows,
+    burst: ReadonlyArray<readonly [TxCandidate, Included | undefined]>
+  ): Effect.fn.Return<Row | undefined> {
+    const reverted = new Map<string, Row>()
+    for (const [candidate, attempt] of burst) {
+      if (attempt === undefined || reverted.has(kindOf(candidate))) continue
+      const row = yield* this.#learn(candidate, attempt)
+      if (row !== undefined) reverted.set(kindOf(candidate), row)
+    }
+    return [...reverted.values()][0]
+  })
+
+  #rowOf(candidate: TxCandidate): Row | undefined {
+    const row = this.#rows.get(kindOf(candidate))
+    return row?.race === candidate.race ? row : undefined
+  }
+
+  #pauseOf(candidate: TxCandidate, now: number): L1StepFailed | undefined {
+    const row = this.#rowOf(candidate)
+    const end = row && pauseEnd(row.reverts, row.at, now, pauseLength)
+    if (row === undefined || end === undefined) return undefined
+    const reason = `it pauses until ${new Date(end).toISOString()}, after ${row.reverts} reverts: ${row.reason}`
+    return new L1StepFailed({ step: candidate.step, reason })
+  }
+
+  readonly #learn = Effect.fnUntraced(function*(this: RevertRows, candidate: TxCandidate, attempt: Included) {
+    const { estimate, gasLimit, succeeded, transaction } = attempt
+    const { race, step } = candidate
+    const kind = kindOf(candidate)
+    const at = yield* Clock.currentTimeMillis
+    const before = this.#rowOf(candidate)
+    const reverts = before !== undefined && estimate <= before.gasLimit ? before.reverts + 1 : 1
+    this.#lessons = learn(this.#lessons, kind, attempt, reverts > 1, at)
+    const outOfGas = this.#lessons[kind]?.outOfGas === true
+    const reason = explainRevert(transaction, outOfGas)
+    if (succeeded) this.#rows.delete(kind)
+    else this.#rows.set(kind, { race, reverts, gasLimit, at, outOfGas, reason })
+    if (!succeeded) yield* (outOfGas ? Effect.logWarning : Effect.logInfo)(`${step}: ${reason}`)
+    const isPaused = !succeeded && reverts >= mostReverts
+    yield* observeIfWatched(kind, isPaused ? { _tag: "PostingPaused", step, reverts, reason } : undefined)
+    return this.#rows.get(kind)
+  })
+}
