@@ -47,6 +47,16 @@ const serveProvider = async (answer: RequestListener) => {
 }
 
 describe("commands about a prover's money", () => {
+  operator("RW-5: `register` warns of a payee with ether, but without code or a transaction", async ({ chain, run }) => {
+    await chain.setBalance({ address: cold, value: 1n })
+    const unused = await run("register", "--l1-earnings", cold)
+    assert.match(unused.stderr, /nothing is deployed, and which has never sent a transaction.*Safe on another chain/)
+    await chain.setNonce({ address: cold, nonce: 1 })
+    const used = await run("register", "--l1-earnings", cold)
+    assert.include(used.stderr, `${cold} of l1.earnings is a single key`)
+    assert.notInclude(used.stderr, "another chain")
+  })
+
   operator("RW-5: change nothing if they refuse, and name the way out", async ({ at, chain, config, run, url, wallet: { account: { address } } }) => {
     assert.include((await run("register", "--l1-earnings", cold, "--max-bond", "0.1 ETH")).stderr, "raise --max-bond")
     await chain.setBalance({ address, value: parseEther("0.50008") })

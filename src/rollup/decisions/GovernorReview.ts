@@ -2,12 +2,19 @@
  * The parts of a review that only a rollup with a governor has (CP-5): a change of the role, and what its owners sign.
  */
 import { type PublicClient, size } from "viem"
-import { accountText, readAccountKind } from "../../chains/l1/contracts/Governance.ts"
+import { accountText, readAccountKind, unusedWarning } from "../../chains/l1/contracts/Governance.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import type { Registry } from "./Progress.ts"
 import { type AnyProposal, type RoleChange, timeOf } from "./Proposal.ts"
 import { governorCallOf, safeTxHashOf, targetOf } from "./SafeFile.ts"
 import type { Lines } from "./SuccessorReview.ts"
+
+/** Says what L1 has at an address that gets money or power. */
+export const describeAccount = async (client: PublicClient, address: Address): Promise<string> => {
+  const kind = await readAccountKind(client, address)
+  if (kind.is === "unused") return `WARNING: ${unusedWarning(address)}.`
+  return `${address} appears to be ${accountText(kind)}. Confirm the address with its owners.`
+}
 
 export const describeRoleChange = async (
   client: PublicClient,
@@ -18,7 +25,7 @@ export const describeRoleChange = async (
   if (kind === "accept-governor") return [`NEW GOVERNOR: ${next} takes the role at once, and ${governor} loses it.`]
   return [
     `NEW GOVERNOR: ${next} can take the role at any time, and ${governor} then loses it.`,
-    `It appears to be ${accountText(await readAccountKind(client, next))}. Confirm the address with its owners.`,
+    await describeAccount(client, next),
     "WARNING: a governor can replace the validators at once, and install any contract after the delay.",
     ...pendingGovernor === zeroAddress ? [] : [`This cancels the earlier offer to ${pendingGovernor}.`]
   ]

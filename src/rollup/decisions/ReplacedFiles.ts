@@ -1,12 +1,13 @@
 /**
- * Keeps a copy of each file of a decision that a later proposal replaces.
+ * Keeps a copy of each file of a decision, and of each `join.json`, that a later command replaces.
  *
  * Refusing to replace it would break scripts, and delay an urgent switch-off. And L1 cannot tell whether a file is still
  * needed: it may wait for signatures, or belong to another rollup. So every file is kept.
  */
-import { Effect, FileSystem } from "effect"
+import { Effect, FileSystem, Schema } from "effect"
 import { dirname, join, parse } from "node:path"
 import { keccak256 } from "viem"
+import { JoinFile, readJoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
 import { reasonOf } from "../../platform/errors/SystemFault.ts"
 import { refuse } from "./Proposal.ts"
 import type { FileStep } from "./RollupFiles.ts"
@@ -22,4 +23,11 @@ export const keepCopy = Effect.fnUntraced(function*(path: string, label: string)
     Effect.mapError((error) => refuse(`cannot keep the earlier ${path} in the folder ${folder}: ${reasonOf(error)}. Move it away, and try again`))
   )
   yield* Effect.logInfo(`the earlier ${path} is kept as ${copy}`)
+})
+
+export const replaceJoinFile = Effect.fnUntraced(function*(path: string, next: JoinFile): FileStep<void> {
+  const before = yield* Effect.orElseSucceed(readJoinFile(path), () => undefined)
+  const isSame = before !== undefined && Schema.toEquivalence(JoinFile)(before, next)
+  if (!isSame && (yield* (yield* FileSystem.FileSystem).exists(path))) yield* keepCopy(path, "earlier")
+  yield* writeJoinFile(path, next)
 })

@@ -4,7 +4,7 @@
  */
 import { Effect, Equal, FileSystem, Struct } from "effect"
 import { dirname, resolve } from "node:path"
-import { defaultConfirmations, JoinFile, readJoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
+import { defaultConfirmations, JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
 import { payerOf } from "../../chains/l1/account/Registration.ts"
 import { type Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
@@ -15,6 +15,7 @@ import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
 import { recordedBeside } from "./Journal.ts"
 import { type Created, type DecisionOf, type DecisionRefused, keysOf, refuse } from "./Proposal.ts"
+import { replaceJoinFile } from "./ReplacedFiles.ts"
 import type { Sender } from "./Sending.ts"
 
 export interface RollupFiles {
@@ -94,7 +95,7 @@ export const recordHandOver = Effect.fnUntraced(function*(
       )
       continue
     }
-    yield* writeJoinFile(path, withValidators(join, listed))
+    yield* replaceJoinFile(path, withValidators(join, listed))
     yield* Effect.logInfo(
       `${path} lists the new validators. Give it to the validators, the provers and every standby \`post\`. None needs a restart`
     )
@@ -134,7 +135,7 @@ export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sen
   })
   const join = upgradedJoin(files, rollup, deployment)
   yield* writeDeployment(addresses, deployment)
-  yield* writeJoinFile(files.join, join)
+  yield* replaceJoinFile(files.join, join)
   yield* removeNextJoin(files, join)
   yield* Effect.logInfo(
     `provers that have the keys in ${join.proving.keys.join(", ")} change over by themselves. ` +

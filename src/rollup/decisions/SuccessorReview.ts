@@ -30,6 +30,7 @@ import { fromFactory } from "../trust/Doubts.ts"
 import type { LineageOptions } from "../trust/Lineage.ts"
 import { folderOf } from "../trust/VerifierOrigin.ts"
 import type { VerifierCode } from "../creation/VerifierCode.ts"
+import { describeAccount } from "./GovernorReview.ts"
 import { describeLead, readDeputyTime } from "./LeadChange.ts"
 import { describeInheritance, disownsBlocks } from "./OpenBlocks.ts"
 import { type DecisionOf, type DecisionRefused, refuse } from "./Proposal.ts"
@@ -280,6 +281,7 @@ const describeWindDown = Effect.fnUntraced(
       `${payee === to ? to : `${payee}, the payee of ${to},`} gets all money that no prover has earned. At present:`,
       `  settlement fund ${ether(fund)}, protocol reserve ${ether(reserve)},`,
       `  fees of unproven blocks ${ether(fees)}, redundancy shares ${ether(shares)}`,
+      yield* onL1Step("reading the payee", () => describeAccount(subject.client, payee)),
       "Provers keep their credits and bonds. Bridges can still open the blocks that are proven by then, and no others.",
       ...yield* describeInheritance(subject, "wind-down"),
       ...systems < known ? [unnoticed] : [],

@@ -21,7 +21,7 @@ import { rulesInOffice } from "../../chains/l1/contracts/MarketCheck.ts"
 import { readLine, verifierIn } from "../../chains/l1/contracts/Successors.ts"
 import { readValidators } from "../sequencer/Certification.ts"
 import { attempt, DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import { JoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
+import { JoinFile } from "../../chains/JoinFile.ts"
 import { ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { markOf } from "../config/Defaults.ts"
@@ -35,6 +35,8 @@ import { refuseOtherLedger, scheduleWarnings, sourceFieldsOf } from "./SourceTer
 import { configuredDeployment } from "./ConfiguredRollup.ts"
 import { type Deployable, readDeployable } from "./Deployable.ts"
 import { sourcesOf, writeExplorerFiles } from "./ExplorerFiles.ts"
+import { anotherRollup, lookForLiveRollup } from "./LiveRollups.ts"
+import { replaceJoinFile } from "../decisions/ReplacedFiles.ts"
 import { showPreview } from "./Preview.ts"
 import { fillReserve, fillSettlementFund } from "../../chains/l1/account/Registration.ts"
 import { type L1Client, l1Reader, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
@@ -78,7 +80,7 @@ export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("
       : `This change needs a decision: \`lignum propose ${this.decision}\` begins it, and \`lignum decide\` ` +
         "completes it (docs/rollup/decisions.md). Otherwise correct"
     return `the contracts in ${this.path} are not those of this configuration: ${this.reason}. ` +
-      `${cure} the configuration, or move this file away to deploy another rollup.`
+      `${cure} the configuration. ${anotherRollup}`
   }
 }
 
@@ -282,7 +284,10 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
  */
 export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dryRun = false, node?: string) {
   const fs = yield* FileSystem.FileSystem
-  const stated = yield* readDeployable(path, node)
+  const first = yield* readDeployable(path, node)
+  // A deployed rollup keeps its start, sizes and defaults, so a restored addresses.json changes what the file means.
+  const isRestored = yield* withL1Client(lookForLiveRollup(first, dryRun), first.options)
+  const stated = isRestored ? yield* readDeployable(path, node) : first
   const { account, url } = stated.options
   const folder = dirname(resolve(path))
   const files: Files = { addresses: join(folder, "addresses.json"), join: join(folder, "join.json"), started: join(folder, "deployment.json") }
@@ -291,7 +296,7 @@ export const deployRollup = Effect.fn("deployRollup")(function*(path: string, dr
     if (deployed === undefined) return undefined
     const { deployment, rollup } = deployed
     const joinFile = joinFileOf(rollup, deployment)
-    yield* writeJoinFile(files.join, joinFile)
+    yield* replaceJoinFile(files.join, joinFile)
     yield* fs.remove(files.started, { force: true })
     const { isWoundDown } = yield* readL1("reading the active contract StateUpdate", (client) => readLine(client, deployment))
     if (isWoundDown) return yield* Effect.as(Effect.logWarning(`nothing is paid in: ${woundDown}`), joinFile)

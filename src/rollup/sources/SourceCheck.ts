@@ -79,7 +79,7 @@ const paceBlocks = 100
 const checkStart = Effect.fnUntraced(function*(source: Source, final: SourceBlock, start?: SourceBlock): Checking {
   if (start === undefined) return unchecked("the rollup has no start yet")
   const stated = `the rollup starts at block ${start.height} with the hash ${start.hash}`
-  const cure = `${otherNode} If the start itself is wrong, move addresses.json away, and deploy again.`
+  const cure = `${otherNode} If the start itself is wrong, deploy another rollup from a new folder.`
   if (final.height < start.height) return fault(`${stated}, but --source ends at block ${final.height}`, cure)
   const found = yield* Effect.catchIf(source.block(start.height), isGone, () => Effect.undefined)
   if (found === undefined) return unchecked(`the node no longer has block ${start.height}`)

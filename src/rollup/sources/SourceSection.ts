@@ -62,7 +62,7 @@ type Reading<A> = Effect.fn.Return<A, ConfigurationUnusable, FileSystem.FileSyst
 export const readDeploymentRecord = Effect.fnUntraced(function*(folder: string, isDeploying: boolean): Reading<Document | undefined> {
   const fs = yield* FileSystem.FileSystem
   const has = (name: string) => Effect.orElseSucceed(fs.exists(resolve(folder, name)), () => false)
-  // A team moves addresses.json away to deploy another rollup. Then join.json is that of the old one.
+  // Without addresses.json, join.json is of a rollup that L1 has lost. `deploy` restores the file of a live one.
   const isAnother = isDeploying && !(yield* has("addresses.json"))
   const [name] = yield* Effect.filter(isAnother ? ["deployment.json"] : ["deployment.json", "join.json"], has)
   return name === undefined ? undefined : yield* readDocument(resolve(folder, name))

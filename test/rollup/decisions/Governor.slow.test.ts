@@ -2,7 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, expect } from "@effect/vitest"
 import { Effect, Logger } from "effect"
-import { rmSync, writeFileSync } from "node:fs"
+import { readdirSync, rmSync, writeFileSync } from "node:fs"
 import { createPublicClient, custom, getAddress, zeroAddress } from "viem"
 import { readAccountKind } from "../../../src/chains/l1/contracts/Governance.ts"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
@@ -188,9 +188,11 @@ governed("CP-5: the role moves to another Safe, and each command shows who gover
   assert.include(await refused(deploying), "instead of none. Deployed contracts cannot be changed")
   edit({ governor: zeroAddress })
   assert.include(await refused(deploying), "other than zero")
-  rmSync(its.at("addresses.json"))
+  for (const name of readdirSync(its.at("."))) {
+    if (/^(addresses|join|proposal|l1-view)/.test(name)) rmSync(its.at(name))
+  }
   edit({ governor: team })
-  assert.match(await ok([...deploying, "--dry-run"]), /WARN .*nothing is deployed. Check the address/)
+  assert.match(await ok([...deploying, "--dry-run"]), /WARN .*nothing is deployed.*Check the address/)
 })
 
 deployed("CP-5: no upgrade adds a governor, and a failing provider does not hide a Safe", {}, async (its) => {

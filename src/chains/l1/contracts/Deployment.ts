@@ -21,7 +21,7 @@ export class DeploymentUnreadable extends Schema.TaggedError<DeploymentUnreadabl
   get cure(): string {
     return this.reason === ofFirstFormat
       ? "Run that revision, or deploy again."
-      : "Restore the file that the deployment wrote, or deploy again."
+      : "Restore the file that the deployment wrote. `lignum deploy` restores a missing addresses.json from join.json."
   }
 
   override get message() {

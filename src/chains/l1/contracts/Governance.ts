@@ -16,11 +16,13 @@ const safeAbi = parseAbi([
 
 /** Any contract can answer like a Safe. So this finds a mistyped address, and no fraud. */
 export type AccountKind =
-  | { readonly is: "key" | "contract" }
+  | { readonly is: "unused" | "key" | "contract" }
   | { readonly is: "safe"; readonly threshold: number; readonly owners: number; readonly nonce: number }
 
 export const readAccountKind = async (client: PublicClient, address: Address): Promise<AccountKind> => {
   const code = await client.getCode({ address })
+  // Ether shows no owner: a test payment also arrives at a Safe that exists only on another chain.
+  if (code === undefined && await client.getTransactionCount({ address }) === 0) return { is: "unused" }
   // A key can delegate to a contract (EIP-7702), and still acts alone.
   if (code === undefined || code.startsWith("0xef0100")) return { is: "key" }
   const safe = { address, abi: safeAbi } as const
@@ -38,8 +40,14 @@ export const readAccountKind = async (client: PublicClient, address: Address): P
 
 export const accountText = (kind: AccountKind): string => {
   if (kind.is === "safe") return `a Safe that needs ${kind.threshold} of ${kind.owners} owners`
-  return kind.is === "key" ? "a single key, or an address at which nothing is deployed" : "a contract that is no Safe"
+  if (kind.is === "unused") return "an address at which nothing is deployed, and which has never sent a transaction"
+  return kind.is === "key" ? "a single key" : "a contract that is no Safe"
 }
+
+/** A new cold wallet looks the same, so no command refuses such an address. */
+export const unusedWarning = (address: Address): string =>
+  `on this L1, ${address} is ${accountText({ is: "unused" })}. If it is mistyped, or a Safe on another chain, ` +
+  "no one can use what it gets. Have its owner send a transaction from it on this L1 first"
 
 /** How many of so many validators' keys may be lost before no quorum is left. */
 export const spareKeys = (validators: number): number => validators - quorumOf(validators)
