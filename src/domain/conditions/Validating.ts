@@ -89,7 +89,8 @@ export const validatingConditions = {
     cure: () =>
       "Check that `--source` names a node of the rollup's chain. Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node " +
       "behind it. The validator goes on by itself. If L1 has a checkpoint of " +
-      "blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+      "blocks that no node has, follow \"The chain rolls back\" in docs/rollup/recovery.md if the chain has dropped " +
+      "them, and otherwise \"Recover from stolen keys\" in docs/rollup/decisions.md."
   }),
   BatchesLate: kind({
     severity: "warning",
@@ -240,8 +241,8 @@ export const validatingConditions = {
   }),
   SourceUnfit: kind({
     severity: "warning",
-    meaning: "A validator's node fails a check of `lignum check source`. Batches go on, but provers may later lack " +
-      "data that only this node can give them, or validators may disagree on a surcharge.",
+    meaning: "A validator's node or its chain fails a check of `lignum check source`. Batches go on, but provers may " +
+      "later lack data or meet a block that they cannot prove, or validators may disagree on a surcharge.",
     facts: { subject: Schema.String, ...facts, remedy: Schema.String },
     about: "subject",
     message: ({ reason, subject }) => `the chain's node fails the check of ${subject}: ${reason}`,

@@ -118,7 +118,7 @@ const Signs = Schema.Struct({
 })
 
 /** Sees only what one header shows. `lignum-sp1 keys` checks the genesis. */
-const checkRules = Effect.fnUntraced(function*(call: Call, source: Source, { height, timestamp }: SourceBlock): Checking {
+export const checkRules = Effect.fnUntraced(function*(call: Call, source: Source, { height, timestamp }: SourceBlock): Checking {
   const block = yield* call(Signs, "eth_getBlockByNumber", [toHex(height), false])
   const parent = yield* source.block(height - 1)
   const differences = [

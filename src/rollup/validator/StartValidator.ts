@@ -4,13 +4,14 @@
 import type { NodeServices } from "@effect/platform-node/NodeServices"
 import { Context, Effect, FileSystem, Layer, type Scope } from "effect"
 import { SqlClient } from "effect/sql"
-import { resolve } from "node:path"
+import { dirname, resolve } from "node:path"
 import { readJoinFile } from "../../chains/JoinFile.ts"
 import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
 import { layerHttp } from "../../chains/ledger/RemoteLedger.ts"
 import { RunningJoin } from "../../chains/RunningJoin.ts"
 import { genesisCheckpoint } from "../../domain/Checkpoint.ts"
 import { genesisBatch } from "../../domain/source/Batch.ts"
+import { batchCapOf } from "../../domain/source/BatchCap.ts"
 import { agreeOnInbox, type Restart } from "../../domain/source/SourceChain.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
@@ -20,6 +21,7 @@ import type { Address } from "../../platform/net/SecureSocket.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { l1Reader } from "../../chains/l1/L1Client.ts"
 import { layerL1 } from "../../chains/l1/view/ViewLayer.ts"
+import { readSpeed } from "../config/Workload.ts"
 import { hasBlock } from "../deploy/SourceReview.ts"
 import { layerLedgerFile } from "../ledger/StoredLedger.ts"
 import { witnessFolder } from "../ledger/WitnessFolder.ts"
@@ -138,7 +140,13 @@ export const startValidator = Effect.fn("startValidator")(function*(options: Val
   const watching = startWatch({ program: "validator", join, running, own, settleWithin, terms, url: options.l1 })
   const watch = yield* Effect.provideContext(watching, services)
   const l1 = { chainId: join.chainId, hasBlock: hasBlock(join.chainId, options.l1) }
-  const checking = keepCheckingSource(parts.source, { l1 }, () => (terms.changes.at(-1) ?? join.source)?.schedule)
+  // Nodes of earlier versions would refuse a join.json with the key folder's cap.
+  const { maxBlockGas } = yield* readSpeed(resolve(dirname(options.join), join.proving.keys[0] ?? "keys"))
+  const expected = { l1, cap: batchCapOf(join.source, maxBlockGas), start: join.source?.start }
+  const checking = keepCheckingSource(parts.source, expected, () => {
+    const { blockGas, schedule } = terms.changes.at(-1) ?? { ...join.rollup, schedule: join.source?.schedule }
+    return { schedule, blockGas: blockGas > join.rollup.blockGas ? Number(blockGas) : undefined }
+  })
   yield* Effect.forkScoped(Effect.provideContext(checking, services))
   const warn = () =>
     Effect.logWarning(

@@ -38,6 +38,34 @@ it.effect("a validator warns of a node with geth's default scheme, until another
     assert.isEmpty(yield* after("5 minutes"))
   }).pipe(Effect.provide([Alarms.layer, Logger.layer([])])))
 
+const alarmsAfter = (time) => Effect.andThen(TestClock.adjust(time), Alarms.use(({ active }) => active))
+
+it.effect("a gas limit above the cap is an alarm until it is lowered, and so are larger batches", () =>
+  Effect.gen(function*() {
+    node.scheme = "hash"
+    const now = { gasLimit: 30e6, blockGas: undefined }
+    const gasLimit = Effect.sync(() => now.gasLimit)
+    yield* Effect.forkChild(keepCheckingSource({ ...source, gasLimit }, { cap: 95e6 }, () => ({ blockGas: now.blockGas })))
+    assert.isEmpty(yield* alarmsAfter("1 minute"))
+    now.gasLimit = 300e6
+    assert.match((yield* alarmsAfter("6 minutes"))[0].message, /gas limit: the chain allows 300 million/)
+    Object.assign(now, { gasLimit: 95e6, blockGas: 96e6 })
+    assert.deepStrictEqual((yield* alarmsAfter("6 minutes")).map(({ cause }) => cause.subject), ["batches"])
+  }).pipe(Effect.provide([Alarms.layer, Logger.layer([])])))
+
+for (const [from, subjects] of [[200, ["rules"]], [0, []]]) {
+  it.effect(`withdrawals from block ${from} on, in a rollup that starts at 100, give the alarms [${subjects}]`, () =>
+    Effect.gen(function*() {
+      node.scheme = "hash"
+      const evm = (schema, method, [height]) =>
+        method === "eth_getBlockByNumber" && Number(height) >= from
+          ? Effect.succeed({ ...answers[method], withdrawals: [{}] })
+          : source.evm(schema, method)
+      yield* Effect.forkChild(keepCheckingSource({ ...source, evm }, { start: yield* source.block(100) }))
+      assert.deepStrictEqual((yield* alarmsAfter("1 minute")).map(({ cause }) => cause.subject), subjects)
+    }).pipe(Effect.provide([Alarms.layer, Logger.layer([])])))
+}
+
 it.effect("a full disk is no reason to sync another node", () =>
   Effect.gen(function*() {
     node.scheme = "hash"
