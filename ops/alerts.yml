@@ -608,7 +608,7 @@ groups:
           severity: blocking
         annotations:
           summary: "A validator's node lacks blocks that the validator or L1 already has. Or the blocks that it serves do not lead to the one that it names as final."
-          description: "Check that `--source` names a node of the rollup's chain. Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node behind it. The validator goes on by itself. If L1 has a checkpoint of blocks that no node has, follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+          description: "Check that `--source` names a node of the rollup's chain. Check the node's peers, and let it catch up. If `--source` names a load balancer or a cache, check each node behind it. The validator goes on by itself. If L1 has a checkpoint of blocks that no node has, follow \"The chain rolls back\" in docs/rollup/recovery.md if the chain has dropped them, and otherwise \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBatchesLate
         expr: "lignum_condition{code=\"BatchesLate\"} == 1"
@@ -735,7 +735,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A validator's node fails a check of `lignum check source`. Batches go on, but provers may later lack data that only this node can give them, or validators may disagree on a surcharge."
+          summary: "A validator's node or its chain fails a check of `lignum check source`. Batches go on, but provers may later lack data or meet a block that they cannot prove, or validators may disagree on a surcharge."
           description: "Run `lignum check source` with the validator's `--source`, and do what it says."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumWitnessMissing
@@ -981,21 +981,21 @@ groups:
           description: "The clock starts again with the next checkpoint. Find out why no prover settled."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: ProvingLate
-        expr: "prover_proven_lag_seconds > 1800"
+        expr: "prover_proven_block < prover_head_block offset 3h or (prover_proven_block < prover_head_block offset 30m and prover_proven_block == prover_proven_block offset 30m)"
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "A block has had no proof for more than half an hour."
+          summary: "Blocks have waited for half an hour in which none was proven, or one has waited for three hours."
           description: "The provers together are too slow, or the price is below their cost. `lignum jobs list` shows what this node's hosts do."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: SettlingLate
-        expr: "prover_settled_lag_seconds > 6 * 3600"
+        expr: "prover_settled_block < prover_head_block offset 6h"
         for: 10m
         labels:
           severity: blocking
         annotations:
-          summary: "A block has not been settled for more than six hours. L1 reverts blocks that are not settled in time."
+          summary: "A block has not been settled within six hours of reaching the node. L1 reverts blocks that are not settled in time."
           description: "The node's page says what the settler waits for: proofs, checkpoints, or cheaper gas."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: ProvingWasted

@@ -58,18 +58,20 @@ const others: ReadonlyArray<Rule> = [
   },
   {
     alert: "ProvingLate",
-    expr: "prover_proven_lag_seconds > 1800",
+    // A block's age begins long before it is final. And late finality brings many blocks at once, which take a while.
+    expr: "prover_proven_block < prover_head_block offset 3h or " +
+      "(prover_proven_block < prover_head_block offset 30m and prover_proven_block == prover_proven_block offset 30m)",
     for: "10m",
     severity: "warning",
-    summary: "A block has had no proof for more than half an hour.",
+    summary: "Blocks have waited for half an hour in which none was proven, or one has waited for three hours.",
     description: "The provers together are too slow, or the price is below their cost. `lignum jobs list` shows what this node's hosts do."
   },
   {
     alert: "SettlingLate",
-    expr: "prover_settled_lag_seconds > 6 * 3600",
+    expr: "prover_settled_block < prover_head_block offset 6h",
     for: "10m",
     severity: "blocking",
-    summary: "A block has not been settled for more than six hours. L1 reverts blocks that are not settled in time.",
+    summary: "A block has not been settled within six hours of reaching the node. L1 reverts blocks that are not settled in time.",
     description: "The node's page says what the settler waits for: proofs, checkpoints, or cheaper gas."
   },
   {

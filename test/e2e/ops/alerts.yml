@@ -91,3 +91,29 @@ tests:
           - { labels: '{alertname="RollupReverted"}', value: 1 }
           - { labels: '{alertname="RollupUnwatched"}', value: 1 }
           - { labels: '{alertname="RollupProgramDown"}', value: 1 }
+
+  - name: a chain that is final seven hours late, in bursts, raises no alert, and a standstill does
+    interval: 5m
+    input_series:
+      - series: prover_head_block{instance="late"}
+        values: 0x11 60x11 120x11 180x11 240x11 300x11 360x11 420x11 480x11
+      - series: prover_proven_block{instance="late"}
+        values: 0x11 0+5x95
+      - series: prover_settled_block{instance="late"}
+        values: 0x15 0+5x91
+      - series: prover_proven_lag_seconds{instance="late"}
+        values: 25200x107
+      - series: prover_settled_lag_seconds{instance="late"}
+        values: 26400x107
+      - series: prover_head_block{instance="stuck"}
+        values: 1+5x107
+      - series: prover_proven_block{instance="stuck"}
+        values: 0x107
+      - series: prover_settled_block{instance="stuck"}
+        values: 0x107
+    promql_expr_test:
+      - expr: count by (alertname, instance) (count_over_time(ALERTS{alertstate="firing"}[9h]))
+        eval_time: 8h
+        exp_samples:
+          - { labels: '{alertname="ProvingLate",instance="stuck"}', value: 1 }
+          - { labels: '{alertname="SettlingLate",instance="stuck"}', value: 1 }
