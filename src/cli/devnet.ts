@@ -4,6 +4,7 @@
 import { Duration, Effect, Equal, Option, Record, Schema, Struct } from "effect"
 import { FiniteDuration } from "../domain/FiniteDuration.ts"
 import { Command, Flag } from "effect/cli"
+import { passwordCause } from "../domain/HostAndPort.ts"
 import { flushCompileCache } from "node:module"
 import { defaultDevnet, devnetProofSystems, maxBlocksPerUpdate, maxHosts, maxOperators } from "../devnet/DevnetConfig.ts"
 import { scenarioNames, scenarioSummaries } from "../devnet/scenarios/summaries.ts"
@@ -94,7 +95,8 @@ const flags = {
   postgres: Flag.String("postgres").pipe(
     Flag.withSchema(Schema.String.check(
       Schema.makeFilter((text: string) =>
-        (URL.canParse(text) && /^postgres(ql)?:$/.test(new URL(text).protocol)) || "an address like postgres://user:password@host:5432/database"
+        (URL.canParse(text) && /^postgres(ql)?:$/.test(new URL(text).protocol)) ||
+        `an address like postgres://user:password@host:5432/database${passwordCause(text)}`
       )
     )),
     Flag.withDescription("External Postgres for --hosts; empty or created by this devnet"),

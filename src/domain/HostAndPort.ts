@@ -13,12 +13,15 @@ const localServer = new RegExp(String.raw`(^|,)\s*((?:${localHost}):(?!443\b)\d{
  */
 export const withScheme = (urls: string): string => urls.replace(localServer, "$1http://$2")
 
+/** These signs end a URL's host, so that the rest of a password seems to be the path. */
+export const passwordCause = (text: string): string => /:\/\/.*[/#?].*@/.test(text) ? ": in a password, encode each / as %2F, # as %23, and ? as %3F" : ""
+
 /** Says why a text is not an HTTP URL, as the end of a message. It repeats nothing of the text, which may be secret. */
 export const urlCause = (text: string): string => {
   if (/^wss?:\/\//i.test(text)) return ": lignum does not use WebSocket, so name the server's HTTP endpoint"
   if (/\.ipc$/i.test(text)) return ": lignum does not use IPC, so name the node's HTTP endpoint"
   if (/^[\w.-]+$/.test(text) && !/[a-z]\.[a-z]/i.test(text)) return ": the scheme and the port are missing"
-  return /^[\w.[\]:-]+(\/(?!\/)|\?|$)/.test(text) ? ": begin it with https://, or with http:// if the server has no TLS" : ""
+  return /^[\w.[\]:-]+(\/(?!\/)|\?|$)/.test(text) ? ": begin it with https://, or with http:// if the server has no TLS" : passwordCause(text)
 }
 
 const hostAndPort = /^(?:(\d+\.\d+\.\d+\.\d+)|\[([\da-f:]+)\]|([a-z\d][a-z\d.-]*)):(\d{1,5})$/i

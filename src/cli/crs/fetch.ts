@@ -3,6 +3,7 @@
  */
 import { Console, Effect, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
+import { passwordCause } from "../../domain/HostAndPort.ts"
 import { resolve } from "node:path"
 import { mergePoints } from "../../proofs/honk/HonkManifest.ts"
 import { fetchSetup, publishedPoints } from "../../proofs/honk/SetupFetch.ts"
@@ -18,7 +19,9 @@ export const crsFetch = Command.make(
       Flag.withDefault(mergePoints)
     ),
     from: Flag.String("from").pipe(
-      Flag.withSchema(Schema.String.check(Schema.makeFilter((text: string) => URL.canParse(text) || "an address like https://example.org/g1_compressed.dat"))),
+      Flag.withSchema(Schema.String.check(Schema.makeFilter((text: string) => {
+        return URL.canParse(text) || `an address like https://example.org/g1_compressed.dat${passwordCause(text)}`
+      }))),
       Flag.withDescription("Address of the compressed points"),
       Flag.withDefault(publishedPoints)
     )

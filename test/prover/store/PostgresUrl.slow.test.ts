@@ -64,3 +64,7 @@ describe("a Postgres URL", () => {
       assert.deepStrictEqual(lines, ["the parameter schema of the database's URL has no effect"])
     }).pipe(Effect.provide(NodeServices.layer)))
 })
+
+it("a refused URL says how to write a password with a slash", () => {
+  assert.include(Result.merge(readLibpqUrl("postgres://user:se/cret@host/name")), "encode each / as %2F")
+})

@@ -8,6 +8,7 @@
  * Refusing all of them, as libpq does, would refuse the URLs that providers write for other clients.
  */
 import { Result } from "effect"
+import { passwordCause } from "../../../domain/HostAndPort.ts"
 import { unescape } from "node:querystring"
 import { nearest } from "../../../platform/config/Nearest.ts"
 
@@ -30,6 +31,8 @@ export interface LibpqUrl {
   readonly ignored: ReadonlyArray<string>
 }
 
+const urlForm = "it must be a URL like postgres://user:password@host:5432/name"
+
 const escaped = (text: string, signs: RegExp): string => text.replaceAll(signs, encodeURIComponent)
 
 const forTheWeb = (text: string): URL | null => {
@@ -44,7 +47,7 @@ const forTheWeb = (text: string): URL | null => {
 /** Fails with the reason if the text is no such URL, or if a parameter of TLS is misspelt. */
 export const readLibpqUrl = (text: string): Result.Result<LibpqUrl, string> => {
   const url = forTheWeb(text)
-  if (url === null) return Result.fail("it must be a URL like postgres://user:password@host:5432/name")
+  if (url === null) return Result.fail(urlForm + passwordCause(text))
   // A name without a value may be the rest of a password that has a `&`, and must not be shown.
   const ignored = [...url.searchParams].flatMap(([name, value]) => known.has(name) || value === "" ? [] : [name])
   for (const name of ignored.filter((name) => !lookAlikes.has(name))) {
