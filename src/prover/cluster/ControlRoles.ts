@@ -30,7 +30,7 @@ export class ControlHost extends Context.Service<ControlHost, {
  * How long a host that lost a role waits before it takes the role again, if the cluster still assigns the role to it. This exceeds the
  * lifetime of the locks on shards, so by then only one host is assigned.
  */
-const retakeDelay = Duration.seconds(6)
+const retakeDelay = Duration.seconds(9)
 
 /** From this number of failures within the supervision's window on, a host tries to hand the role over after each failure. */
 const failuresToHandOver = 8
