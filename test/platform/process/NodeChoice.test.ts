@@ -28,7 +28,9 @@ it("the package and the image have the same, patched Node", () => {
 })
 
 it.each([
-  ["24.22.1", "24.24.0", "own"],
+  ...["22.23.5", "24.22.3", "26.13.1"].map((own) => [own, "24.24.0", "own"]),
+  ...["22.23.4", "24.22.2", "26.12.1"].flatMap((own) => [[own, "24.24.0", "bundled"], [own, undefined, "own"]]),
+  ["24.22.2", "24.21.0", "own"],
   ["24.21.0", "24.24.0", "bundled"],
   ["26.0.0", "24.24.0", "bundled"],
   ["22.19.0", "24.21.0", "own"],
@@ -67,6 +69,11 @@ const start = (own, bundled) => {
 const nodeOf = (version) => `#!/bin/sh\n[ "$1" = --version ] && exec echo v${version}\nVERSION=${version} exec '${process.execPath}' "$@"`
 
 describe("the command", () => {
+  it("prefers the bundled Node to one that lacks only later fixes, and runs on that one without a word", () => {
+    assert.deepStrictEqual(start("24.22.2", "#!/no/such/loader"), { status: 0, stderr: "", ranOn: "24.22.2" })
+    assert.deepStrictEqual(start("24.22.2", nodeOf("24.24.0")), { status: 0, stderr: "", ranOn: "24.24.0" })
+  })
+
   it("switches from an unpatched Node to the bundled one, without a word", () => {
     assert.deepStrictEqual(start("24.21.0", nodeOf("24.24.0")), { status: 0, stderr: "", ranOn: "24.24.0" })
   })
