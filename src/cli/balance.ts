@@ -4,6 +4,7 @@
 import { Effect, Option } from "effect"
 import { Command } from "effect/cli"
 import { ether, gwei } from "../domain/Ether.ts"
+import { owedLines } from "../domain/settling/Claiming.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { measuredGas, updateGasOf } from "../domain/fees/MeasuredGas.ts"
 import { readRecentGas } from "../chains/l1/RecentGas.ts"
@@ -65,6 +66,7 @@ export const balance = Command.make(
         ["budget", `${ether(dailyBudget)} a day for gas`],
         ["updates", `some ${updates} at ${gwei(gasPrice)}, limited by the ${limit}`]
       ]),
+      ...owedLines(funds.owed),
       // The suggested commands act on the node's account, not on that of another prover.
       ...(Option.isSome(given.account) ? [] : nextStep(funds, shortage, flagsOf(given)))
     ])

@@ -5,6 +5,7 @@ import { Effect, Option, Schema } from "effect"
 import { Command } from "effect/cli"
 import { ether } from "../domain/Ether.ts"
 import { Address } from "../domain/Hash.ts"
+import { owedLines } from "../domain/settling/Claiming.ts"
 import { shellCommand } from "../domain/ShellCommand.ts"
 import { claimCredit, readFunds } from "../chains/l1/account/ProverFunds.ts"
 import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
@@ -27,7 +28,7 @@ export const claim = Command.make(
   Effect.fn(function*({ json, ...given }) {
     const { contracts, earnings, prover } = yield* paying(given)
     const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
-    const { payee } = yield* onL1(readFunds(contracts, prover))
+    const { owed, payee } = yield* onL1(readFunds(contracts, prover))
     if (payee === prover && earnings !== prover) {
       const flags = [...flagsOf(given), ...Option.toArray(given.keyFile).flatMap((file) => ["--account-key-file", file])]
       return yield* new EarningsNotNamed({ prover, earnings, register: shellCommand("lignum", "register", ...flags) })
@@ -36,10 +37,12 @@ export const claim = Command.make(
     if (drawn !== undefined) {
       const { claimed, receiver } = drawn
       const to = receiver === prover ? "" : `, paid to ${receiver}`
-      return yield* print(json, { prover, claimed, receiver }, [`prover ${prover} has claimed ${ether(claimed)}${to}`])
+      const line = `prover ${prover} has claimed ${ether(claimed)}${to}`
+      return yield* print(json, { prover, claimed, receiver, owed }, [line, ...owedLines(owed)])
     }
-    yield* print(json, { prover, claimed: 0n, receiver: null }, [
-      `prover ${prover} has nothing to claim: its credit on L1 is 0 ETH`
+    yield* print(json, { prover, claimed: 0n, receiver: null, owed }, [
+      `prover ${prover} has nothing to claim: its credit on L1 is 0 ETH`,
+      ...owedLines(owed)
     ])
   }, withPlainLog)
 ).pipe(

@@ -5,9 +5,11 @@ import { Effect, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { ether } from "../domain/Ether.ts"
 import { creditKinds } from "../domain/contracts/Rewards.ts"
+import { owedLines } from "../domain/settling/Claiming.ts"
 import type { Credited } from "../chains/l1/Events.ts"
 import { readGasCosts } from "../chains/l1/account/GasCosts.ts"
 import { readCredits } from "../chains/l1/account/History.ts"
+import { readFunds } from "../chains/l1/account/ProverFunds.ts"
 import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
 import { hasSource } from "../prover/node/hasSource.ts"
 import { json, moment, print, table } from "./support/output.ts"
@@ -73,7 +75,9 @@ export const rewards = Command.make(
       kind,
       amount
     }))
+    const { owed } = yield* onL1(readFunds(contracts, prover))
     if (csv) {
+      for (const line of owedLines(owed)) yield* Effect.logWarning(line)
       const costs = yield* onL1(readGasCosts(contracts, [payer, prover], new Set(flat.map(({ transaction }) => transaction))))
       const unknown = [...costs.values()].filter((cost) => cost === undefined).length
       if (unknown > 0) yield* Effect.logWarning(`the L1 provider gave no receipt of ${countOf(unknown, "transaction")}, so their gas costs are empty`)
@@ -83,10 +87,12 @@ export const rewards = Command.make(
     const period = days === 1 ? "the last day" : `the last ${days} days`
     yield* print(
       json,
-      { prover, total: sum(credits), credits: flat, ...skipped.length > 0 && { skippedL1Blocks: skipped } },
-      credits.length === 0
-        ? [`prover ${prover} was credited nothing in ${period}`]
-        : [...table(rows(credits, by, unit)), "", `prover ${prover} was credited ${ether(sum(credits))} in ${period}`]
+      { prover, total: sum(credits), credits: flat, owed, ...skipped.length > 0 && { skippedL1Blocks: skipped } },
+      [
+        ...credits.length === 0 ? [] : [...table(rows(credits, by, unit)), ""],
+        `prover ${prover} was credited ${credits.length === 0 ? "nothing" : ether(sum(credits))} in ${period}`,
+        ...owedLines(owed)
+      ]
     )
   })
 ).pipe(

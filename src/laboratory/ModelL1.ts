@@ -2,7 +2,7 @@
  * The L1 port over the model's chain: one for each account, all on the same chain.
  */
 import { Context, Effect, Layer, Option, Ref, Result, Struct } from "effect"
-import { Wei } from "../domain/Amount.ts"
+import { sumOf, Wei } from "../domain/Amount.ts"
 import { noSamples } from "../domain/fees/MeasuredGas.ts"
 import type { Fees } from "../domain/outbox/GasPolicy.ts"
 import { estimateBehind } from "../domain/outbox/TransactionSize.ts"
@@ -180,6 +180,11 @@ const make = Effect.fnUntraced(function*(account: Address) {
             ? Option.none()
             : Option.some({ block: found.block, succeeded: found.mined.error === undefined, gasUsed: found.mined.gasUsed, cost: found.mined.paid }))
       ),
+    owedAt: () =>
+      Effect.map(chain.head, ({ state: { parameters: { shares }, vault } }) => {
+        const own = [...vault.debts.of.values()].filter(({ prover }) => prover === account)
+        return sumOf(own.map(({ amount }) => amount * BigInt(shares.leaf + shares.merge) / 10_000n))
+      }),
     creditOf: (owner) => Effect.map(view(owner), ({ account: { credit } }) => Wei.make(credit)),
     ...modelSnapshot(chain.blocks, account),
     takesProofs: (system, verifyingKeys, stateUpdate) =>

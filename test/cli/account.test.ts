@@ -92,7 +92,7 @@ describe("a prover's account", () => {
       payTo(thief)
       assert.include(yield* refusal, `L1 pays them out to ${cold}, and only that address can change it`)
 
-      assert.deepStrictEqual(lastLine(yield* run("claim", "--json")), { prover, claimed: `${credit}`, receiver: cold })
+      assert.deepStrictEqual(lastLine(yield* run("claim", "--json")), { prover, claimed: `${credit}`, receiver: cold, owed: "0" })
       assert.match((yield* run("claim")).stdout, /nothing to claim: its credit on L1 is 0 ETH$/m)
       assert.strictEqual(yield* Effect.promise(() => chain.getBalance({ address: cold })), credit)
 

@@ -253,6 +253,8 @@ export class L1 extends Context.Service<L1, {
   readonly receipt: (hash: TransactionHash) => Effect.Effect<Option.Option<Receipt>, L1Unavailable>
   /** One for each different provider. Without two, no earnings offset the budget (ND-3). */
   readonly earningsSources?: ReadonlyArray<EarningsSource> | undefined
+  /** What the vault's debts will credit to the account, as of a recent block (RW-9). */
+  readonly owedAt?: (block: number) => Effect.Effect<bigint, L1Unavailable>
   /** An account's credit in the vault. */
   readonly creditOf: (account: Address) => Effect.Effect<Wei, L1Unavailable>
   /** What the contracts store as of a recent block. Without it and `recordsAt`, a view needs all events since the deployment. */

@@ -62,7 +62,7 @@ const layerPort: Layer.Layer<L1, never, ViemL1Options | L1Client> = Layer.effect
       ...makeStateUpdate(clients.client, office, !isDevelopmentChain(chainId)),
       deployedRules: makeDeployedRules(clients.crossChecked, office, vault),
       deployedParameters: makeDeployedParameters(clients.crossChecked, office, vault),
-      ...makeVault({ ...clients, account, sender, vault, provers, feeSignal }),
+      ...makeVault({ ...clients, account, sender, registry, vault, provers, feeSignal }),
       earningsSources: yield* makeEarningsSources(options.url, { chainId, vault, account }),
       ...makeFacts({ ...options, ...clients, account }),
       ...makeSnapshot({ ...options, ...clients, account })

@@ -7,6 +7,7 @@ import type { NodeState } from "../../prover/api/NodeState.ts"
 import { alarmLines, bold, dim, green, marked, section, yellow } from "../../platform/monitor/Terminal.ts"
 import { chainLine, childMark, provingLine } from "../../prover/api/TerminalParts.ts"
 import { heightText, kindText, unitFor } from "../../domain/BatchWords.ts"
+import { owedLines } from "../../domain/settling/Claiming.ts"
 import { ether, shortAmount } from "../../domain/Ether.ts"
 import { asFarAsKnown, hostText, lacksDatabase, lacksL1, lacksLedger, lacksText, profitCaveats, verdictOf } from "../../prover/api/Verdict.ts"
 import { type Profit, totalGas } from "../../domain/outbox/Profit.ts"
@@ -88,6 +89,7 @@ const moneyLines = ({ earnings, price }: NodeState): ReadonlyArray<string> => [
       `${ether(earnings.earned ?? earnings.credited)} earned in all` +
       (earnings.expected === 0n ? "" : `, ${ether(earnings.expected)} on the way`) +
       (earnings.balance === null ? "" : `; ${ether(earnings.balance)} for gas`),
+      ...owedLines(earnings.owed),
       ...earnings.refunded === undefined ? [] : [`gas refunds of ${ether(earnings.refunded)} do not count as earned`],
       ...earnings.settlementFund === undefined ? [] : [dim(`the rollup's settlement fund holds ${ether(earnings.settlementFund)}`)]
     ]

@@ -67,3 +67,7 @@ export const explainClaiming = (state: Claiming): string => {
       return explainObstacle(state)
   }
 }
+
+/** The line that a statement of a prover's money has while the vault has debts to it (RW-9). */
+export const owedLines = (owed: bigint = 0n): ReadonlyArray<string> =>
+  owed === 0n ? [] : [`the vault owes ${ether(owed)} more, for settled blocks whose fees it has not credited yet`]

@@ -166,6 +166,8 @@ export const EarningsSection = Schema.Struct({
   /** The L1 block from whose state the node started without the events before it. Then `credited` and `claimed` are lower bounds. */
   snapshotAt: Schema.optionalKey(Schema.Int),
   claimable: Amount,
+  /** Credit that comes once the vault has paid its debts. Absent until the vault has had any. */
+  owed: Schema.optionalKey(Amount),
   claimed: Amount,
   claiming: Schema.String,
   /** What the account that pays for L1's gas has, or `null` until L1 has answered. */

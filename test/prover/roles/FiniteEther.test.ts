@@ -95,6 +95,16 @@ describe("RW-9: where debts would exceed `maxLoss`, an alarm names two cures", (
     expect([yield* tip, yield* alarmsOf(node)]).toEqual([2, []])
   })
 
+  story("the node states what the vault owes it, until the vault has credited that", { funds: 0n }, function*() {
+    const node = yield* start()
+    yield* pass("6 minutes")
+    const before = (yield* auditOf(node)).own
+    expect(before.owed).toBeGreaterThan(0n)
+    yield* sendAs(consensusAccount, { kind: "fund", amount: 800_000n * gwei })
+    yield* pass("1 minute")
+    expect((yield* auditOf(node)).own).toMatchObject({ owed: 0n, credited: before.credited + before.owed })
+  })
+
   story("the operator raises the limit", { funds: 0n }, function*() {
     yield* start({ settling: { ...settling, maxLoss: settling.maxLoss + 220_000n * gwei } })
     yield* pass("2 minutes")

@@ -158,6 +158,7 @@ deployed("a wind-down returns all that no prover has earned", { market }, async 
   await pass("upgrade", "--withdraw")
   assert.include(await refused(stopped.deciding), "stale")
   const { deciding, shown } = await pass("wind-down", "--to", team)
+  assert.include(shown, `WARNING: on this L1, ${team} is an address at which nothing is deployed`)
   assert.match(shown, /WIND-DOWN[^]*0x2{40} gets all[^]*unproven blocks 0.01 ETH/)
   await its.passDays(7)
   assert.match(await ok(deciding), /has a checkpoint of block 2, and has settled only up to 1[^]*never withdraw/)

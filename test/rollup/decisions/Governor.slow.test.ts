@@ -171,7 +171,7 @@ governed("CP-5: the role moves to another Safe, and each command shows who gover
   const next = await createSafe(its)
   assert.match(await ok(deploying), new RegExp(`WARN .*l1.dailyPayments[^]*${safe}, a Safe that needs 2 of 3 owners`))
   assert.include(await refused(proposing("governor", "--accept")), "no offer")
-  assert.include(await govern("governor", "--to", team), "an address at which nothing is deployed")
+  assert.include(await govern("governor", "--to", team), `WARNING: on this L1, ${team} is an address at which nothing is deployed`)
   assert.include(await govern("governor", "--withdraw"), `${team} can no longer accept`)
   await govern("governor", "--to", next)
   const watched = await ok(["watch", ...its.joined, "--once"])

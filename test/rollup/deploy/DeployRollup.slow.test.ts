@@ -34,54 +34,60 @@ describe("lignum deploy", () => {
       assert.match(yield* Effect.map(Effect.flip(deploy), ({ message }) => message), /idleFallback is 7200 instead of 10800.*deploy from a new folder/)
     }))
 
-  live("goes on with a live rollup whose addresses.json is lost, and keeps each join.json that it replaces", ({ at, configure, deploy, sent }) =>
-    Effect.gen(function*() {
-      const read = (name) => readFileSync(at(name), "utf8")
-      const { registry } = yield* deploy
-      const [addresses, join] = [read("addresses.json"), read("join.json")]
-      rmSync(at("addresses.json"))
-      assert.include((yield* Effect.flip(deployRollup(at("rollup.json"), true))).message, registry)
-      assert.isFalse(existsSync(at("addresses.json")))
-      yield* deploy
-      assert.deepStrictEqual([read("addresses.json"), read("join.json"), yield* sent], [addresses, join, transactions])
-      assert.isFalse(existsSync(at("replaced")))
-      configure({ ledger: { url: "http://ledger.example" } })
-      yield* deploy
-      assert.deepStrictEqual(readdirSync(at("replaced")).map((name) => read(`replaced/${name}`)), [join])
-    }))
+  live(
+    "goes on with a live rollup whose addresses.json is lost, and keeps each join.json that it replaces",
+    ({ at, configure, deploy, sent }) =>
+      Effect.gen(function*() {
+        const read = (name) => readFileSync(at(name), "utf8")
+        const { registry } = yield* deploy
+        const [addresses, join] = [read("addresses.json"), read("join.json")]
+        rmSync(at("addresses.json"))
+        assert.include((yield* Effect.flip(deployRollup(at("rollup.json"), true))).message, registry)
+        assert.isFalse(existsSync(at("addresses.json")))
+        yield* deploy
+        assert.deepStrictEqual([read("addresses.json"), read("join.json"), yield* sent], [addresses, join, transactions])
+        assert.isFalse(existsSync(at("replaced")))
+        configure({ ledger: { url: "http://ledger.example" } })
+        yield* deploy
+        assert.deepStrictEqual(readdirSync(at("replaced")).map((name) => read(`replaced/${name}`)), [join])
+      })
+  )
 
-  live("begins no rollup beside any file that names a live one, but beside one that L1 has lost", ({ at, chain, deploy, refusal, sent }) =>
-    Effect.gen(function*() {
-      const before = yield* Effect.promise(() => chain.snapshot())
-      const { registry } = yield* deploy
-      const join = readFileSync(at("join.json"), "utf8")
-      renameSync(at("addresses.json"), at("addresses.json.bak"))
-      rmSync(at("join.json"))
-      assert.match(yield* refusal, /addresses\.json\.bak names the registry .* deploy from a new folder/)
-      rmSync(at("addresses.json.bak"))
-      const files = {
-        "join.json": join.slice(0, -20),
-        "join.next.json": join,
-        "terms.json": JSON.stringify({ registry: registry.toLowerCase() }),
-        "l1-view.json": JSON.stringify({ name: `rollup 7 31337 ${registry} 1 ${account.address}` })
-      }
-      for (const [name, text] of Object.entries(files)) {
-        writeFileSync(at(name), text)
-        assert.include(yield* refusal, `${name} names the registry ${registry}`)
-        rmSync(at(name))
-      }
-      assert.strictEqual(yield* sent, transactions)
+  live(
+    "begins no rollup beside any file that names a live one, but beside one that L1 has lost",
+    ({ at, chain, deploy, refusal, sent }) =>
+      Effect.gen(function*() {
+        const before = yield* Effect.promise(() => chain.snapshot())
+        const { registry } = yield* deploy
+        const join = readFileSync(at("join.json"), "utf8")
+        renameSync(at("addresses.json"), at("addresses.json.bak"))
+        rmSync(at("join.json"))
+        assert.match(yield* refusal, /addresses\.json\.bak names the registry .* deploy from a new folder/)
+        rmSync(at("addresses.json.bak"))
+        const files = {
+          "join.json": join.slice(0, -20),
+          "join.next.json": join,
+          "terms.json": JSON.stringify({ registry: registry.toLowerCase() }),
+          "l1-view.json": JSON.stringify({ name: `rollup 7 31337 ${registry} 1 ${account.address}` })
+        }
+        for (const [name, text] of Object.entries(files)) {
+          writeFileSync(at(name), text)
+          assert.include(yield* refusal, `${name} names the registry ${registry}`)
+          rmSync(at(name))
+        }
+        assert.strictEqual(yield* sent, transactions)
 
-      // An addresses.json of another rollup does not replace the live one's join.json.
-      yield* deploy
-      writeFileSync(at("join.json"), join)
-      assert.include(yield* refusal, `join.json names the registry ${registry}`)
+        // An addresses.json of another rollup does not replace the live one's join.json.
+        yield* deploy
+        writeFileSync(at("join.json"), join)
+        assert.include(yield* refusal, `join.json names the registry ${registry}`)
 
-      yield* Effect.promise(() => chain.revert({ id: before }))
-      rmSync(at("addresses.json"))
-      yield* deploy
-      assert.strictEqual(yield* sent, transactions)
-    }))
+        yield* Effect.promise(() => chain.revert({ id: before }))
+        rmSync(at("addresses.json"))
+        yield* deploy
+        assert.strictEqual(yield* sent, transactions)
+      })
+  )
 
   live("a prover learns that a restarted test chain has lost the contracts", ({ at, chain, deploy, url }) =>
     Effect.gen(function*() {

@@ -1,7 +1,7 @@
 /**
  * A prover's money on L1: its ether, its bond (ST-6) and its credit (RW-5).
  */
-import { Effect } from "effect"
+import { Array, Effect } from "effect"
 import { encodeFunctionData, getAbiItem, type PublicClient } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
 import { rewardVaultAbi } from "../contracts/abi.ts"
@@ -11,7 +11,8 @@ import { type PaidContracts, payerOf, type RollupContracts } from "./Registratio
 import { l1Reader, readL1, withL1Client } from "../L1Client.ts"
 import { sendFrom } from "./Payer.ts"
 import { marketOf } from "./L1Account.ts"
-import { proverGetters, readAt, readOne, vaultGetters } from "../contracts/Getters.ts"
+import type { Deployment } from "../contracts/Deployment.ts"
+import { callsAtOnce, proverGetters, readAt, readEach, readOne, registryGetters, vaultGetters } from "../contracts/Getters.ts"
 
 /** What a prover has on L1, as of one L1 block. Amounts are in wei. */
 export interface ProverFunds {
@@ -26,12 +27,43 @@ export interface ProverFunds {
   }
   /** Credit that can be claimed. */
   readonly claimable: bigint
+  /** Credit that comes once the rollup has paid for the prover's settled blocks (RW-9). */
+  readonly owed: bigint
   /** The address that L1 pays out the credit to. */
   readonly payee: Address
   /** Updates that included the prover's own work. */
   readonly updates: bigint
   /** What L1 takes for gas at the moment, in wei per gas. */
   readonly gasPrice: bigint
+}
+
+/** A faulty provider may name a sum of debts that no blocks have. */
+const mostDebtBlocks = 100_000
+
+/** The vault knows only the sum of all debts, and each block's. So this goes back until it has found that sum. */
+export const readOwed = async (
+  client: PublicClient,
+  contracts: Pick<Deployment, "registry" | "vault">,
+  account: Address,
+  at: bigint
+): Promise<bigint> => {
+  const { creditorOf, debtShare, owed } = vaultGetters(contracts)
+  const { floor, headId, record } = registryGetters(contracts)
+  const total = await readOne(client, at, owed)
+  if (total === 0n) return 0n
+  const known = await readAt(client, at, { debtShare, floor, headId })
+  const newest = Math.max(known.floor, (await readOne(client, at, record(known.headId))).number)
+  const blocks = Array.range(Math.max(newest - mostDebtBlocks, 0), newest).toReversed()
+  let found = 0n
+  let own = 0n
+  for (const some of Array.chunksOf(blocks, callsAtOnce)) {
+    for (const { amount, to } of await readEach(client, at, some.map(creditorOf))) {
+      found += amount
+      if (to === account) own += amount * known.debtShare / 10_000n
+    }
+    if (found >= total) break
+  }
+  return own
 }
 
 /**
@@ -59,6 +91,7 @@ export const readFunds = (contracts: RollupContracts, account: Address, payer: A
       balance: await client.getBalance({ address: payer, blockNumber }),
       bond: { state, amount: state === "none" ? 0n : bond, unlocksAt: unlocksAt === 0n ? null : new Date(Number(unlocksAt) * 1_000) },
       claimable,
+      owed: await readOwed(client, contracts.deployment, account, blockNumber),
       payee,
       updates: own.updates,
       gasPrice: baseFee + priorityFee

@@ -76,6 +76,9 @@ export const vaultGetters = ({ vault }: Pick<Deployment, "vault">) => {
     unallocated: get("unallocated"),
     owed: get("owed"),
     debtOf: (block: number) => get("debtOf", ([, amount]) => amount, BigInt(block)),
+    creditorOf: (block: number) => get("debtOf", ([to, amount]) => ({ to: toAddress(to), amount }), BigInt(block)),
+    /** The part of a paid debt that its prover gets, in basis points (RW-9). */
+    debtShare: get("shares", ({ leaf, merge }) => BigInt(leaf + merge)),
     redundancyReserve: get("redundancyReserve"),
     protocolReserve: get("protocolReserve"),
     fund: { ...get("settlementFund"), ifMissing: 0n },
@@ -146,7 +149,7 @@ export const lineGetter = (bookings: Address, skipped: number, most: number): Ge
 const asOf = (block: Block): { blockNumber?: bigint } => block === "latest" ? {} : { blockNumber: BigInt(block) }
 
 /** L1 limits the answer to one request like a contract's code, to 24 kB. */
-const callsAtOnce = 80
+export const callsAtOnce = 80
 
 export const readOne = async <A>(client: PublicClient, block: Block, { call, decode }: Getter<A>): Promise<A> =>
   decode(await client.readContract({ ...call, ...asOf(block) }) as never)

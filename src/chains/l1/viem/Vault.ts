@@ -6,6 +6,7 @@ import type { PublicClient } from "viem"
 import { Wei } from "../../../domain/Amount.ts"
 import type { SignalStanding } from "../../../domain/fees/FlagPolicy.ts"
 import type { Address } from "../../../domain/Hash.ts"
+import { readOwed } from "../account/ProverFunds.ts"
 import { feeSignalAbi, rewardVaultAbi } from "../contracts/abi.ts"
 import { gettersOf, proverGetters, readAt, readOne, vaultGetters } from "../contracts/Getters.ts"
 import type { L1, L1Block, L1Unavailable } from "../L1.ts"
@@ -17,6 +18,7 @@ export interface VaultOptions extends Clients {
   readonly sender: Address
   /** The account that is credited. */
   readonly account: Address
+  readonly registry: Address
   readonly vault: Address
   readonly provers: Address
   readonly feeSignal: Address
@@ -44,12 +46,13 @@ const signalAt = (
 
 export const makeVault = (
   options: VaultOptions
-): Pick<L1["Service"], "creditOf" | "payee" | "reputationOf" | "totalReputation" | "signal"> => {
+): Pick<L1["Service"], "creditOf" | "owedAt" | "payee" | "reputationOf" | "totalReputation" | "signal"> => {
   const { client, crossChecked } = options
   const vault = { address: options.vault, abi: rewardVaultAbi } as const
   const { creditOf, payeeOf, reputationOf } = vaultGetters(options)
   return {
     creditOf: (account) => ask("RewardVault.creditOf", async () => Wei.make(await readOne(crossChecked, "latest", creditOf(account)))),
+    owedAt: (block) => ask("RewardVault.debtOf", () => readOwed(client, options, options.account, BigInt(block))),
     payee: ask("RewardVault.payoutOf", () => readOne(client, "latest", payeeOf(options.account))),
     reputationOf: (account) => ask("RewardVault.reputationOf", () => readOne(client, "latest", reputationOf(account))),
     totalReputation: ask(

@@ -26,7 +26,7 @@ import { watchFund } from "./FundWatch.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 import { makeGasAccountReader } from "./GasAccount.ts"
-import { vaultShort } from "./VaultShort.ts"
+import { owedChanges, vaultShort } from "./VaultShort.ts"
 import { watchProfit } from "./ProfitWatch.ts"
 import { pruneBehind } from "./Retention.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
@@ -83,6 +83,8 @@ export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")
     snapshotAt: Schema.optionalKey(Schema.Int),
     /** Credit that has not been claimed yet. */
     claimable: WeiSum,
+    /** Credit that the vault's debts will bring (RW-9). Absent until the vault has had any. */
+    owed: Schema.optionalKey(WeiSum),
     claimed: WeiSum
   }),
   /** The newest blocks that the vault could not pay in full. */
@@ -162,6 +164,8 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       let claiming: Claiming = { _tag: "ReadingL1" }
       let counted: Pick<AuditReport, "profit"> = {}
 
+      let owed: Pick<AuditReport["own"], "owed"> = {}
+
       /** Credit as of the last audit. */
       let credited: bigint | undefined
       const tellReward = ({ own }: Rollup) =>
@@ -195,7 +199,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
             books,
             unallocated: unallocated(books),
             ...hasFund(parameters) ? { settlementFund: books.settlementFund ?? 0n } : {},
-            own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals, ...kinds },
+            own: { account: l1.account, expected: yield* expectedOf(seen, expected), ...totals, ...kinds, ...owed },
             short,
             claiming,
             ...counted
@@ -236,6 +240,11 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
 
       // An audit waits for L1, which may make many blocks meanwhile. Skip to the newest.
       yield* fibers.fork(Stream.runForEach(Stream.buffer(rollup.changes, { capacity: 1, strategy: "sliding" }), audit))
+
+      yield* fibers.fork(Stream.runForEach(owedChanges(l1, rollup), (amount) => {
+        owed = { owed: amount }
+        return SubscriptionRef.update(report, (now) => now && new AuditReport({ ...now, own: { ...now.own, ...owed } }))
+      }))
 
       if (hasFund(parameters)) yield* fibers.fork(watchFund(parameters))
 

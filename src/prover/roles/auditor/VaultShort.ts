@@ -2,9 +2,24 @@
  * Finds prover fees that wait on L1 without money in the vault. An update records a debt for each such block (RW-9),
  * and its sender pays for that storage. No choice of proofs avoids that, so only people can help.
  */
-import type { Rollup } from "../../../chains/l1/RollupView.ts"
+import { Effect, Schedule, Stream } from "effect"
+import type { L1 } from "../../../chains/l1/L1.ts"
+import type { Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import type { Condition } from "../../../domain/Condition.ts"
 import { available } from "../../../domain/contracts/Audit.ts"
+
+/** What the vault owes this node. A reading can take many requests, so it follows only changes of the debts. */
+export const owedChanges = ({ owedAt }: L1["Service"], view: RollupView["Service"]): Stream.Stream<bigint> => {
+  const read = Effect.flatMap(view.present, ({ block, books }) => {
+    return books.debts === 0n || owedAt === undefined ? Effect.succeed(0n) : owedAt(block.number)
+  })
+  return view.changes.pipe(
+    Stream.changesWith((a, b) => a.books.debts === b.books.debts),
+    Stream.dropWhile(({ books }) => books.debts === 0n),
+    Stream.buffer({ capacity: 1, strategy: "sliding" }),
+    Stream.mapEffect(() => Effect.orDie(Effect.retry(read, Schedule.spaced("1 minute"))))
+  )
+}
 
 export const vaultShort = (rollup: Pick<Rollup, "behind" | "beyond" | "books" | "tip">): Condition | undefined => {
   const { behind, beyond, books, tip } = rollup

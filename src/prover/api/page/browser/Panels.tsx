@@ -121,6 +121,11 @@ export const EarningsPanel = () => {
         <Ether wei={now.earned ?? now.credited} /> <span class="unit">earned in all{now.snapshotAt === undefined ? "" : ", at least"}</span>
       </p>
       {lacksL1(node.value!) && <p class="note">As of L1 block {now.audit.l1Block}, the last that the node read.</p>}
+      {BigInt(now.owed ?? 0) > 0n && (
+        <p class="note">
+          The vault owes <Ether wei={now.owed} /> more, for unpaid blocks.
+        </p>
+      )}
       <Flow parts={parts} />
       <dl class="amounts">
         {parts.map(([name, wei]) => (
