@@ -14,7 +14,9 @@ const localServer = new RegExp(String.raw`(^|,)\s*((?:${localHost}):(?!443\b)\d{
 export const withScheme = (urls: string): string => urls.replace(localServer, "$1http://$2")
 
 /** These signs end a URL's host, so that the rest of a password seems to be the path. */
-export const passwordCause = (text: string): string => /:\/\/.*[/#?].*@/.test(text) ? ": in a password, encode each / as %2F, # as %23, and ? as %3F" : ""
+export const passwordCause = (text: string): string => {
+  return /:\/\/.*[/#?].*@/.test(text) ? ": in a password, encode each / as %2F, # as %23, and ? as %3F" : ""
+}
 
 /** Says why a text is not an HTTP URL, as the end of a message. It repeats nothing of the text, which may be secret. */
 export const urlCause = (text: string): string => {

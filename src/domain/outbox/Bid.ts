@@ -131,7 +131,10 @@ export const bidFor = (
   funds: Funds,
   { bound = stopLoss(limits.maxFeePerGas), ...candidate }: Candidate,
   pending?: Fees
-): Result.Result<Bid, NoBid> => Result.flatMap(feesFor(limits, funds.market, bound, pending), (fees) => widestBid(limits, funds, candidate, fees))
+): Result.Result<Bid, NoBid> => {
+  const offered = feesFor(limits, funds.market, bound, pending)
+  return Result.flatMap(offered, (fees) => widestBid(limits, funds, candidate, fees))
+}
 
 /**
  * The bid for an empty transaction that takes the place of another one.

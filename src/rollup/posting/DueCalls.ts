@@ -146,7 +146,8 @@ export class DueCalls {
     const txManager = yield* TxManager
     // Dear gas can keep the call pending for hours. After a switch-off meanwhile, the next round decides anew.
     const switchOff = viewWhere((now) => due === "install" && this.#isNamed(now) && this.#decidedIn(now) !== this.#decidedIn(seen))
-    const offering = Effect.as(txManager.offer(nonce, [{ step, transaction, race: `${step} ${seen.generation}` }]), false)
+    const race = `${step} ${seen.generation}`
+    const offering = Effect.as(txManager.offer(nonce, [{ step, transaction, race }]), false)
     if (yield* Effect.raceFirst(offering, Effect.as(switchOff, true))) yield* txManager.cancel("cancelling the installation")
     return true
   })

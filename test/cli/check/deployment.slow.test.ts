@@ -111,7 +111,7 @@ describe("lignum check deployment", () => {
       )
 
       // A second deployment of the same rollup: its fee signal has the right code, and another vault.
-      for (const name of ["addresses.json", "join.json"]) rmSync(at(name))
+      for (const name of ["addresses.json", "join.json", "changed.json"]) rmSync(at(name))
       yield* deploy
       const { feeSignal } = JSON.parse(readFileSync(at("addresses.json"), "utf8")) as Addresses
       expectFault(yield* withFile({ feeSignal }), "links", /the fee signal's vault is 0x.* instead of 0x/)

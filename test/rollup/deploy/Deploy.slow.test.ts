@@ -306,7 +306,7 @@ describe("deployment on a real chain", () => {
       assert.instanceOf(missing, DeploymentUnreadable)
       assert.include(missing.message, `${directory}/none.json`)
       yield* fs.writeFileString(`${directory}/half.json`, `{ "chainId": 31337`)
-      assert.include((yield* Effect.flip(readDeployment(`${directory}/half.json`))).message, "deploy again")
+      assert.include((yield* Effect.flip(readDeployment(`${directory}/half.json`))).message, "`lignum deploy` restores")
       yield* fs.writeFileString(`${directory}/other.json`, `{ "chainId": 31337, "registry": "0x00" }`)
       assert.instanceOf(yield* Effect.flip(readDeployment(`${directory}/other.json`)), DeploymentUnreadable)
     }).pipe(Effect.provide(NodeServices.layer)))

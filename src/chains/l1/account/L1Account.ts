@@ -72,7 +72,9 @@ const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccou
     balanceAt: (block) => onL1Step("reading the account's balance", () => reader.getBalance(at(block))),
     gasMarket: onL1Step("reading the price of gas", () => marketOf(reader)),
     estimateGas: (transaction) => onL1Step("estimating gas", () => reader.estimateGas({ ...transaction, account: address, blockTag: "latest" })),
-    fitsInto: (transaction, gas) => Effect.isSuccess(onL1Step("trying a gas limit", () => reader.call({ ...transaction, account: address, gas }))),
+    fitsInto: (transaction, gas) => {
+      return Effect.isSuccess(Effect.tryPromise(() => reader.call({ ...transaction, account: address, gas })))
+    },
     sign: (transaction, { fees, gas }) =>
       Effect.mapBoth(signed(() => signer.signTransaction({ type: "eip1559", chainId, ...transaction, gas, ...fees })), {
         onFailure: ({ message }) => new L1StepFailed({ step: "signing", reason: message }),

@@ -13,4 +13,6 @@ export const readLessons = ({ store }: Sender): Effect.Effect<Lessons> =>
     return Option.getOrElse(Option.flatMap(note, Schema.decodeUnknownOption(LessonsJson)), () => ({}))
   })
 
-export const putLessons = ({ store }: Sender, lessons: Lessons): Effect.Effect<void> => store.putNote(name, Schema.encodeSync(LessonsJson)(lessons))
+export const putLessons = ({ store }: Sender, lessons: Lessons): Effect.Effect<void> => {
+  return store.putNote(name, Schema.encodeSync(LessonsJson)(lessons))
+}
