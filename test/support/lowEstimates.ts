@@ -8,12 +8,12 @@ import { encodeFunctionData } from "viem"
 import { checkpointRegistryAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { estimateBehind } from "../../src/domain/outbox/TransactionSize.ts"
 import { transactionOf } from "../../src/laboratory/ModelTransaction.ts"
+import { stubOf } from "./stub.ts"
 
 /** For a node. */
 export const lowEstimates = (l1, percent) => {
   const starved = new Map()
-  return {
-    ...l1,
+  return stubOf(l1, {
     dryRun: (call) => Effect.map(l1.dryRun(call), (gas) => gas * percent / 100n),
     dryRunSigned: ({ raw }) => Effect.succeed(estimateBehind(transactionOf(raw).gas)),
     sign: Effect.fnUntraced(function*(call, nonce, gas, fees) {
@@ -23,7 +23,7 @@ export const lowEstimates = (l1, percent) => {
       return signed
     }),
     receipt: (hash) => Effect.map(l1.receipt(hash), Option.map((receipt) => ({ ...receipt, ...starved.get(hash) })))
-  }
+  })
 }
 
 const reverting = { data: encodeFunctionData({ abi: checkpointRegistryAbi, functionName: "installSuccessor" }) }

@@ -10,6 +10,7 @@ import { makeOperator } from "./EagerOperator.ts"
 import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { assertSound, creditsOf, deedsOf, hour, said, until, worldOf } from "./world.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const account = simulatedAccount(1)
 const hashing = "keccak256"
@@ -70,7 +71,7 @@ describe("a chain of keccak headers", () => {
         return header.number > first + 1 ? new Header({ ...fields, ...roots }) : header
       }
       const node = yield* makeOperator({ name: "alice", account }).pipe(
-        Effect.provideService(LedgerSource, { ...ledger, blocks: (from) => Stream.map(ledger.blocks(from), changed) })
+        Effect.provideService(LedgerSource, stubOf(ledger, { blocks: (from) => Stream.map(ledger.blocks(from), changed) }))
       )
       yield* node.start
       yield* pass(22 * 60)

@@ -14,6 +14,7 @@ import { makeOperator } from "./EagerOperator.ts"
 import { type OperatorOptions, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { assertSound, creditsOf, hour, minute, said, until, worldOf } from "./world.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
 const { groth16, ultrahonk } = modelProofSystems
@@ -72,7 +73,7 @@ describe("a rollup with two proof systems", () => {
         ...both,
         name: "alice",
         account: alice,
-        provider: (l1) => L1.of({ ...l1, takesProofs: (system) => Effect.succeed(system !== groth16.id) })
+        provider: (l1) => stubOf(l1, { takesProofs: (system) => Effect.succeed(system !== groth16.id) })
       })
       yield* operator.start
       yield* until("an update", Effect.map(said("StateUpdated"), (all) => all.length === 1))
@@ -86,8 +87,7 @@ describe("a rollup with two proof systems", () => {
         name: "alice",
         account: alice,
         provider: (l1) =>
-          L1.of({
-            ...l1,
+          stubOf(l1, {
             takesProofs: (system, keys, contract) => contract === undefined ? l1.takesProofs(system, keys) : Effect.succeed(system === ultrahonk.id)
           })
       })

@@ -13,6 +13,7 @@ import { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { Knobs, modelPorts, modelSettling } from "./model.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const world = connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(
   modelPorts,
@@ -40,8 +41,7 @@ const runWithin = Effect.fnUntraced(function*({ bytesPerBlock = 0, estimateFails
   const gasOf = (call: Call | ModelCall) => 100_000n + gasPerBlock * BigInt(blocksOf(call))
   const estimate = (call: Call | ModelCall) =>
     gasOf(call) > gasCap && estimateFails !== undefined ? Effect.fail(new CallRefused({ error: estimateFails })) : Effect.succeed(gasOf(call))
-  const limited = L1.of({
-    ...l1,
+  const limited = stubOf(l1, {
     sizeOf: (call) => bytesPerBlock * blocksOf(call),
     dryRun: (call) => Effect.andThen(l1.dryRun(call), estimate(call)),
     dryRunSigned: (transaction) => Effect.andThen(l1.dryRunSigned(transaction), estimate(transactionOf(transaction.raw).call)),

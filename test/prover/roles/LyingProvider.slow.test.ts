@@ -15,6 +15,7 @@ import { type Ended, Outbox, OutboxOptions } from "../../../src/prover/roles/out
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { gwei, Knobs, modelPorts, modelSettling, refOf } from "./model.ts"
 import { stateOf } from "./outboxState.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const budget = 4_000_000n * gwei
 const minute = 60_000
@@ -49,10 +50,9 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
   const claims: Claims = { nonce: 0, price: gwei, useless: false, receipts: new Map(), pool: new Set(), use: undefined, ...first }
   const worstByNonce = new Map<number, bigint>()
   const nonce = Effect.sync(() => claims.nonce)
-  const lying = L1.of({
-    ...real,
+  const lying = stubOf(real, {
     // It also invents credits. A second provider says nothing but that there are none.
-    witnesses: [1_000n * budget, 0n].map((amount) => ({ finalized: Effect.succeed(100), earned: () => Effect.succeed({ amount, at: 0 }) })),
+    earningsSources: [1_000n * budget, 0n].map((amount) => ({ finalized: Effect.succeed(100), earned: () => Effect.succeed({ amount, at: 0 }) })),
     nextNonce: nonce,
     pendingNonce: nonce,
     gasMarket: Effect.sync(() => ({ baseFee: claims.price / 2n, priorityFee: claims.price / 2n })),

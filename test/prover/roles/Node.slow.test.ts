@@ -22,6 +22,7 @@ import type { EventCode } from "../../../src/platform/telemetry/Log.ts"
 import { assertDoing } from "./activity.ts"
 import { account, Knobs, modelPorts, refOf, strangersProof } from "./model.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const world = connectRoles.pipe(
   Layer.provideMerge(Layer.mergeAll(modelPorts, Alarms.layer, MemoryTransport.layer, Layer.succeed(L1PollInterval, "250 millis")))
@@ -266,7 +267,7 @@ describe("a node under a virtual clock", () => {
     Effect.gen(function*() {
       let asked = 0
       const recentGas = Effect.sync(() => ({ updates: [{ blocks: 3, gas: 960_000n }], checkpoints: [asked++ === 0 ? 400_000n : 600_000n] }))
-      yield* Effect.provideService(startRoles(), L1, L1.of({ ...yield* L1, recentGas }))
+      yield* Effect.provideService(startRoles(), L1, stubOf(yield* L1, { recentGas }))
       yield* pass(7)
       const gasPerBlock = Effect.map((yield* FeeController).quote({ proverGas: 11_000n as never, blocks: 1 }), ({ parts }) => parts.settlement?.gasPerBlock)
       assert.deepStrictEqual([yield* gasPerBlock, yield* gasPerBlock, asked], [537_700n, 537_700n, 1])

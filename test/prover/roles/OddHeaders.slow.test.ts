@@ -10,6 +10,7 @@ import { PlannerOptions } from "../../../src/prover/roles/planner/TreePlanner.ts
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { Knobs, modelPorts } from "./model.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const world = connectRoles.pipe(
   Layer.provideMerge(Layer.mergeAll(modelPorts, MemoryTransport.layer, Layer.succeed(L1PollInterval, "250 millis")))
@@ -38,7 +39,7 @@ describe("a header with senseless numbers", () => {
             Stream.never
           )
         const supervisor = yield* startRoles().pipe(
-          Effect.provideService(LedgerSource, LedgerSource.of({ ...ledger, blocks })),
+          Effect.provideService(LedgerSource, stubOf(ledger, { blocks })),
           Effect.provideService(PlannerOptions, { ...options, reservationPrice: Effect.succeed(tenGwei) })
         )
         yield* pass(300)

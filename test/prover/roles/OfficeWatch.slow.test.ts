@@ -19,6 +19,7 @@ import { type Calling, signed, stateUpdate } from "../../domain/contracts/scenar
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { assertDoing } from "./activity.ts"
 import { Knobs, modelPorts } from "./model.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const world = connectRoles.pipe(
   Layer.provideMerge(Layer.mergeAll(modelPorts, Alarms.layer, MemoryTransport.layer, Layer.succeed(L1PollInterval, "250 millis")))
@@ -53,7 +54,7 @@ describe("a node and its state update", () => {
       const l1 = yield* L1
       let questions = 0
       const takesProofs: typeof l1.takesProofs = (...about) => Effect.map(l1.takesProofs(...about), (takes) => ++questions > 1 && takes)
-      yield* Effect.provideService(startRoles(), L1, L1.of({ ...l1, takesProofs }))
+      yield* Effect.provideService(startRoles(), L1, stubOf(l1, { takesProofs }))
       yield* pass(2)
       assert.deepStrictEqual(yield* alarms, ["ProofsNotTaken"])
       yield* pass(400)
@@ -79,7 +80,7 @@ describe("a node and its state update", () => {
       const inFile = new ProtocolParameters({ ...inOffice, proofDeadline: 2 * inOffice.proofDeadline })
       const { changes } = Context.get(
         yield* Layer.build(Layer.provide(SystemsInUse.layer, RollupView.layer)).pipe(
-          Effect.provideService(L1, L1.of({ ...l1, deployedParameters: () => Effect.succeed(inOffice) })),
+          Effect.provideService(L1, stubOf(l1, { deployedParameters: () => Effect.succeed(inOffice) })),
           Effect.provideService(SettlerOptions, { ...options, parameters: inFile })
         ),
         SystemsInUse

@@ -14,6 +14,7 @@ import { pass } from "../../laboratory/simulation/virtual.ts"
 import { said } from "../../laboratory/simulation/world.ts"
 import { failed, inBuild, settles, tip, withNode } from "./faultyNode.ts"
 import { Knobs, strangersProof } from "./model.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const [bundles, merges] = [{}, { merges: true }]
 
@@ -266,7 +267,7 @@ describe("no proof is made twice", () => {
       const l1 = yield* L1
       let isFaulty = true
       const dryRun = (call) => Effect.suspend(() => isFaulty ? Effect.fail(refusal) : l1.dryRun(call))
-      yield* Effect.provideService(node.start, L1, { ...l1, dryRun })
+      yield* Effect.provideService(node.start, L1, stubOf(l1, { dryRun }))
       yield* pass(90)
       isFaulty = false
       yield* settles(6, 1)

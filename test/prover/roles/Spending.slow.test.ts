@@ -14,6 +14,7 @@ import { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { account, firstRollup, gwei, Knobs, modelPorts, modelSettling } from "./model.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const worldWith = (settling) =>
   connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(
@@ -49,7 +50,7 @@ describe("ND-3: a node whose budget pays for three updates of four blocks", () =
     Effect.gen(function*() {
       const l1 = yield* L1
       yield* Ref.set((yield* Knobs).gasPrice, gasPrice)
-      const start = Effect.provideService(startRoles(), L1, L1.of({ ...l1, earningsSources: earningsSources.map((make) => make(l1)) }))
+      const start = Effect.provideService(startRoles(), L1, stubOf(l1, { earningsSources: earningsSources.map((make) => make(l1)) }))
       if (restarts) yield* Effect.scoped(Effect.andThen(start, pass(200)))
       yield* start
       yield* pass(400)
@@ -98,8 +99,7 @@ describe("ND-3: a node with a backlog of updates of 100,000 gas a block", () => 
     Effect.gen(function*() {
       const [l1, knobs] = [yield* L1, yield* Knobs]
       const gasOf = (call) => 400_000n + 100_000n * BigInt(call.update?.statement.leaves.length ?? 0)
-      const sized = L1.of({
-        ...l1,
+      const sized = stubOf(l1, {
         earningsSources: [],
         dryRun: (call) => Effect.as(l1.dryRun(call), gasOf(call)),
         dryRunSigned: (signed) => Effect.as(l1.dryRunSigned(signed), gasOf(transactionOf(signed.raw).call))

@@ -4,6 +4,7 @@ import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { Jobs } from "../../../src/prover/jobs/Jobs.ts"
 import { ProvingHost } from "../../../src/prover/jobs/ProvingWorker.ts"
 import { watchWorker } from "../../../src/prover/roles/pool/WorkerAlarm.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const host = (name, keys = "a") => ({ name, draining: false, can: { slots: 1, proofSystems: [keys], sizes: ["small", "big"] } })
 const staying = (value) => Stream.concat(Stream.make(value), Stream.never)
@@ -22,7 +23,7 @@ it.effect.each([
     yield* watchWorker(staying({ failures: 5, lastFailure: "no GPU" })).pipe(
       Effect.provideService(Jobs, { changes: staying({ hosts: [host("first"), ...others] }) }),
       Effect.provideService(ProvingHost, { name: "first" }),
-      Effect.provideService(Alarms, { ...alarms, changes }),
+      Effect.provideService(Alarms, stubOf(alarms, { changes })),
       Effect.forkChild
     )
     const raised = yield* Stream.runHead(Stream.filter(alarms.changes, ({ length }) => length > 0))

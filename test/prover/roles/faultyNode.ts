@@ -19,6 +19,7 @@ import { PlannerOptions } from "../../../src/prover/roles/planner/TreePlanner.ts
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { portsWithoutTables } from "./model.ts"
+import { stubOf } from "../../support/stub.ts"
 
 /** L1 takes the proofs of build 0. Every other build makes other bytes, and accepts only its own. */
 export const inBuild = (build, proof) => {
@@ -43,8 +44,7 @@ const proofSystem = (model, node) => {
     if (node.remembers) accepted.add(proof.id)
   })
   const verifyParts = (parts) => Effect.catch(Effect.forEach(parts, verify), ({ message }) => failed(message, false))
-  return ProofSystem.of({
-    ...model,
+  return stubOf(model, {
     verifyingKeys: toHex32(BigInt(node.keys)),
     capacity: node.workers + 1,
     updateWork: true,

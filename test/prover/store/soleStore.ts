@@ -2,6 +2,7 @@ import { Effect, Layer, Option } from "effect"
 import { asSoleWriter, Fence } from "../../../src/prover/store/Fence.ts"
 import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { Store } from "../../../src/prover/store/Store.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const unlessLeased = (write) => (...inputs) =>
   Effect.flatMap(Effect.serviceOption(Fence), (fence) => {
@@ -11,8 +12,7 @@ const unlessLeased = (write) => (...inputs) =>
 /** The real store, for a test that writes transactions outside any role. */
 export const soleStore = Layer.effect(
   Store,
-  Effect.map(Store, (store) => ({
-    ...store,
+  Effect.map(Store, (store) => stubOf(store, {
     putOutgoing: unlessLeased(store.putOutgoing),
     putVariant: unlessLeased(store.putVariant),
     settleOutgoing: unlessLeased(store.settleOutgoing)

@@ -20,6 +20,7 @@ import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { spoiling, starving } from "../../support/lowEstimates.ts"
 import { genesis, openModelPayer } from "../../support/modelPayer.ts"
 import { modelGetters } from "../../support/modelPosting.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const { registry } = modelContracts
 const keys = validatorKeys("payer", 4)
@@ -100,8 +101,7 @@ test("payments that pause hold up no checkpoint, and are made afterwards", funct
 
 test("a rival that wins five races in a row does not pause the poster", function*() {
   let wins = 0
-  const { pauses, state } = yield* start(({ account, chain }) => ({
-    ...account,
+  const { pauses, state } = yield* start(({ account, chain }) => stubOf(account, {
     sign: Effect.fnUntraced(function*(transaction, bid) {
       if (transaction.data !== fund && wins < 5) {
         const fees = { maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 10n ** 10n }

@@ -16,6 +16,7 @@ import type { Node, Run } from "../Node.ts"
 import type { Signature } from "../Records.ts"
 import { ownTransactions } from "../Truth.ts"
 import type { World } from "../World.ts"
+import { stubOf } from "../../../support/stub.ts"
 
 export type Port = L1["Service"]
 
@@ -173,7 +174,7 @@ export class Stage {
   }
 
   #overlay(honest: Port): Port {
-    const present = (name: keyof Port): unknown => this.quirks(honest)[name] ?? honest[name]
+    const present = (name: keyof Port): unknown => stubOf(honest, this.quirks(honest))[name] ?? honest[name]
     const switched = (name: keyof Port): unknown => {
       if (Effect.isEffect(honest[name])) return Effect.suspend(() => present(name) as Effect.Effect<unknown>)
       if (typeof honest[name] !== "function") return honest[name]

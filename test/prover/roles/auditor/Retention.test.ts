@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { BlockNumber } from "../../../../src/domain/Amount.ts"
+import { defaultParameters, ProtocolParameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { closeUpdates } from "../../../../src/prover/roles/auditor/Retention.ts"
 import { makeOperator } from "../../../laboratory/simulation/EagerOperator.ts"
 import { simulatedAccount } from "../../../../src/laboratory/Simulation.ts"
@@ -49,4 +50,15 @@ describe("what can be pruned", () => {
       assert.deepStrictEqual((yield* node.store.earnings(9)).map(({ firstBlock, lastBlock }) => `${firstBlock} to ${lastBlock}`), ["3 to 4", "1 to 2"])
       yield* assertSound(node)
     }).pipe(Effect.provide(worldOf("pruned"))))
+
+  // No other duration of the protocol lies between the two looks.
+  const parameters = new ProtocolParameters({ ...defaultParameters, redundancyWindow: 10 * hour })
+
+  virtual("RW-4: the auditor keeps proofs for the redundancy window, and for no other duration", () =>
+    Effect.gen(function*() {
+      const node = yield* makeOperator({ name: "alice", account: simulatedAccount(1), settling: { blocksPerUpdate: 2, parameters } })
+      yield* node.start
+      const proofsAfter = (hours) => Effect.andThen(pass(Duration.hours(hours)), node.store.proofsBeyond(BlockNumber.make(0)))
+      assert.deepStrictEqual([(yield* proofsAfter(10)).length, (yield* proofsAfter(2)).length], [4, 0])
+    }).pipe(Effect.provide(worldOf("kept", { parameters }))))
 })

@@ -16,6 +16,7 @@ import { RewardAuditor } from "../../../../src/prover/roles/auditor/RewardAudito
 import * as MemoryTransport from "../../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 import { account, Knobs, modelPorts } from "../model.ts"
+import { stubOf } from "../../../support/stub.ts"
 
 const world = connectRoles.pipe(
   Layer.provideMerge(Layer.mergeAll(modelPorts, MemoryTransport.layer, Alarms.layer, Layer.succeed(L1PollInterval, "250 millis")))
@@ -35,8 +36,7 @@ interface Provider {
 /** Starts a node behind such a provider. */
 const startBehind = Effect.fnUntraced(function*({ answers, balances = (truth) => truth, event = (truth) => truth }: Provider) {
   const l1 = yield* L1
-  const between = L1.of({
-    ...l1,
+  const between = stubOf(l1, {
     events: (...asked) => Effect.map(l1.events(...asked), (events) => events.map(event)),
     factsAt: (block, question) =>
       Effect.gen(function*() {
@@ -101,8 +101,7 @@ describe("RW-5, RW-7: the auditor", () => {
       const chain = yield* ModelChain
       const alarms = yield* Alarms
       let [early, doubts] = [0, 0]
-      const mining = L1.of({
-        ...l1,
+      const mining = stubOf(l1, {
         factsAt: Effect.fnUntraced(function*(block, question) {
           if ((yield* chain.head).number > block.number) return yield* l1.factsAt(block, question)
           // The question arrives just as the next block is made.
@@ -128,7 +127,7 @@ describe("RW-5, RW-7: the auditor", () => {
     Effect.gen(function*() {
       const l1 = yield* L1
       const alarms = yield* Alarms
-      const late = L1.of({ ...l1, events: (from, to) => Effect.map(l1.events(from, to), (all) => all.filter(({ at }) => at.block < to || to === 1)) })
+      const late = stubOf(l1, { events: (from, to) => Effect.map(l1.events(from, to), (all) => all.filter(({ at }) => at.block < to || to === 1)) })
       const codes = new Set<string>()
       yield* Effect.forkChild(Stream.runForEach(alarms.changes, (all) => Effect.sync(() => all.forEach(({ cause }) => codes.add(cause._tag)))))
       yield* Effect.provideService(startRoles(), L1, late)
@@ -144,7 +143,7 @@ describe("RW-5, RW-7: the auditor", () => {
       const receipt = (hash) => hasReceipts ? l1.receipt(hash) : Effect.succeedNone
       const final = []
       yield* startRoles().pipe(
-        Effect.provideService(L1, { ...l1, receipt, finalized: Effect.sync(() => finalized) }),
+        Effect.provideService(L1, stubOf(l1, { receipt, finalized: Effect.sync(() => finalized) })),
         withLog("Info", ({ code, facts }) => void (code === "RewardFinal" && final.push(facts.transaction)))
       )
       const linesAfter = Effect.fnUntraced(function*(blocks) {

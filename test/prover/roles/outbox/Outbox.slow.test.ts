@@ -32,6 +32,7 @@ import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 import { lowEstimates } from "../../../support/lowEstimates.ts"
 import { account, firstRollup, gwei, headerOf, Knobs, modelPorts, modelSettling, refOf, strangersProof } from "../model.ts"
 import { activityOf } from "../outboxState.ts"
+import { stubOf } from "../../../support/stub.ts"
 
 const stranger = prover(9)
 
@@ -520,7 +521,7 @@ describe("ND-3: the hot account", () => {
       const signs = yield* Ref.make(false)
       const missing = Effect.fail(new SignatureMissing({ reason: "the request timed out", answered: false }))
       const sign: typeof l1.sign = (...args) => Effect.flatMap(Ref.get(signs), (does) => does ? l1.sign(...args) : missing)
-      const outbox = yield* Effect.provideService(flagging(), L1, L1.of({ ...l1, sign }))
+      const outbox = yield* Effect.provideService(flagging(), L1, stubOf(l1, { sign }))
       assertHeld(yield* Effect.flip(outbox.flag("1")), { _tag: "SignatureMissing", reason: "the request timed out" })
       assert.deepStrictEqual(yield* stored, [])
       yield* pass(61)
@@ -537,7 +538,7 @@ describe("ND-3: the hot account", () => {
       const l1 = yield* L1
       let isSplit = true
       const nextNonce = Effect.suspend(() => isSplit ? Effect.succeed(0) : l1.nextNonce)
-      const outbox = yield* Effect.provideService(anotherOutbox(), L1, { ...l1, nextNonce })
+      const outbox = yield* Effect.provideService(anotherOutbox(), L1, stubOf(l1, { nextNonce }))
       yield* outbox.offer(intentOf(yield* calls.update))
       yield* bringForward(outbox, Effect.map(included, (all) => all.length > 0))
       yield* outbox.step
@@ -553,7 +554,7 @@ describe("ND-3: the hot account", () => {
       const reason = "tx fee (2 ether) exceeds the configured cap (1 ether)"
       let first
       const send = (signed) => (first ??= signed.hash) === signed.hash ? l1.send(signed) : new TransactionRefused({ reason })
-      const outbox = yield* Effect.provideService(anotherOutbox(), L1, { ...l1, send })
+      const outbox = yield* Effect.provideService(anotherOutbox(), L1, stubOf(l1, { send }))
       yield* outbox.offer(intentOf(yield* calls.claim))
       yield* Ref.set(gasPrice, 3n * gwei)
       // The refusal shows while the node still raises its offer.
@@ -575,8 +576,7 @@ describe("ND-3: the hot account", () => {
       const l1 = yield* L1
       const outbox = yield* anotherOutbox().pipe(Effect.provideService(
         L1,
-        L1.of({
-          ...l1,
+        stubOf(l1, {
           nextNonce: counted(l1.nextNonce),
           pendingNonce: counted(l1.pendingNonce),
           balance: counted(l1.balance),
