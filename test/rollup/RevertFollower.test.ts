@@ -10,7 +10,6 @@ import { LedgerSource } from "../../src/chains/ledger/LedgerSource.ts"
 import { ref } from "../domain/builders.ts"
 import { makeBlockList, viewOf } from "../devnet/blockList.ts"
 import { blocks, checkpoints, n, produce, registered, withLedger } from "../devnet/ledger/devnet.ts"
-import { stubOf } from "../support/stub.ts"
 
 const revert = (generation: number, head: { readonly id: CheckpointId; readonly number: number }, tip: BlockRef) => ({
   _tag: "CheckpointsReverted",
@@ -81,7 +80,7 @@ describe("CP-4: consensus and reverts on L1", () => {
         let final
         const unknown = new L1Unavailable({ operation: "eth_getBlockByNumber", reason: "unknown tag" })
         const finalized = Effect.suspend(() => final === undefined ? Effect.fail(unknown) : Effect.succeed(final))
-        yield* Effect.provideService(following(chain, 3), L1, stubOf(chain.l1, { finalized }))
+        yield* Effect.provideService(following(chain, 3), L1, { ...chain.l1, finalized })
         chain.add(revert(1, head, made[5]!.ref))
         // The revert is in block 3. Block 1,000 is beyond the view, which may thus be of another fork.
         for (const stated of [undefined, 2, 1_000, 3]) {

@@ -1,6 +1,7 @@
 /**
  * Stand-ins for a provider whose estimates are too low. No call of the model runs out of gas, so one with too little is
  * replaced by a call that reverts, and its receipt shows 63/64 of the limit, as after an inner call has run out.
+ * At 0 percent, no limit is enough.
  * `test/rollup/deploy/LowEstimates.slow.test.ts` has the real thing on anvil.
  */
 import { Effect, Option } from "effect"
@@ -17,7 +18,7 @@ export const lowEstimates = (l1, percent) => {
     dryRun: (call) => Effect.map(l1.dryRun(call), (gas) => gas * percent / 100n),
     dryRunSigned: ({ raw }) => Effect.succeed(estimateBehind(transactionOf(raw).gas)),
     sign: Effect.fnUntraced(function*(call, nonce, gas, fees) {
-      if (gas >= (yield* l1.dryRun(call))) return yield* l1.sign(call, nonce, gas, fees)
+      if (percent > 0n && gas >= (yield* l1.dryRun(call))) return yield* l1.sign(call, nonce, gas, fees)
       const signed = yield* l1.sign({ kind: "announce" }, nonce, gas, fees)
       starved.set(signed.hash, { gasUsed: gas * 63n / 64n })
       return signed
@@ -52,5 +53,5 @@ export const spoiling = (account, estimateOf, usedOf) => {
 export const starving = (account, percent) =>
   spoiling(account, (gas) => gas * percent() / 100n, (transaction, limit) => {
     const needed = Effect.orElseSucceed(account.estimateGas(transaction), () => 0n)
-    return Effect.map(needed, (gas) => limit < gas ? limit * 63n / 64n : undefined)
+    return Effect.map(needed, (gas) => limit < gas || percent() === 0n ? limit * 63n / 64n : undefined)
   })

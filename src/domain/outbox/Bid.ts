@@ -114,8 +114,10 @@ export const widestBid = (
   { gas, margin: { least, wanted } = { least: usualMargin, wanted: usualMargin }, value = 0n }: Candidate,
   fees: Fees
 ): Result.Result<Bid, NoBid> => {
+  // A mempool refuses a limit below an empty transaction's, and then no receipt would show the fault.
+  const estimate = gas > emptyGas ? gas : emptyGas
   for (let margin = wanted;; margin = Math.max(Math.floor(0.9 * margin), least)) {
-    const bid = { gas: gasLimit(gas, funds.market.blockGasLimit, margin), fees }
+    const bid = { gas: gasLimit(estimate, funds.market.blockGasLimit, margin), fees }
     const checked = Result.flatMap(withinBudget(limits, funds, bid), () => withinBalance(funds, bid, value))
     if (Result.isSuccess(checked) || margin <= least) return checked
   }

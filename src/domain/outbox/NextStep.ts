@@ -122,7 +122,7 @@ export const firstOffer = (
   weight: Weight,
   overdue: boolean
 ): Result.Result<Bid, Hold> => {
-  const { bytes = 0, gas, kind } = weight
+  const { bytes = 0, kind } = weight
   const { lessons = {}, nextNonce, now, pendingNonce, spendings } = facts
   if (bytes > maxCallBytes) return Result.fail({ _tag: "TransactionTooLarge", kind, bytes, most: maxCallBytes })
   if (pendingNonce > nextNonce) return Result.fail({ _tag: "ForeignTransaction", nonce: nextNonce })

@@ -49,6 +49,11 @@ it("a wider limit stays within budget and balance, and the limit that ran out is
   assert.strictEqual(bidFor({ ...limits, dailyBudget: 130_000n }, funds, update).failure._tag, "BudgetSpent")
 })
 
+it("an estimate below an empty transaction's gas still gives a limit that a mempool takes", () => {
+  const funds = { now: 0, balance: 10n ** 9n, spendings: [], market: { baseFee: 1n, priorityFee: 0n } }
+  assert.strictEqual(bidFor({ maxFeePerGas: 1n, maxPriorityFeePerGas: 0n }, funds, { gas: 12_000n }).success.gas, 25_200n)
+})
+
 it("a pause begins with the third revert, and has a longest length", () => {
   assert.deepStrictEqual([2, 3, 4, 50].map((reverts) => pauseEnd(reverts, 0, 1, 15 * minute)), [undefined, 10 * minute, 15 * minute, 15 * minute])
 })

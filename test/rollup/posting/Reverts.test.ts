@@ -74,7 +74,7 @@ test("behind low estimates, each kind reverts once at most, and everything is re
 })
 
 test("three reverts pause the poster, the alarm names the transaction, and each pause ends within ten minutes", function*() {
-  let percent = 1n
+  let percent = 0n
   const { pauses, reverted, state } = yield* start(({ account }) => starving(account, () => percent))
   yield* pass("8 minutes")
   assert.strictEqual(reverted.size, 5, "three registrations, and the two payments that their cap allows")
@@ -138,11 +138,11 @@ test("a rival that makes each payment need more gas than its limit does not paus
 
 test("a command sends again after running out of gas, and pays once", function*() {
   const { paid, pay, reverted } = yield* openManager((account) => starving(account, () => 20n))
-  assert.deepStrictEqual([(yield* pay).paid, yield* paid, reverted.size], [7n, 7n, 2])
+  assert.deepStrictEqual([(yield* pay).paid, yield* paid, reverted.size], [7n, 7n, 1])
 })
 
 test("a command gives up after three reverts, and names the last one", function*() {
-  const { pay, reverted } = yield* openManager((account) => starving(account, () => 1n))
+  const { pay, reverted } = yield* openManager((account) => starving(account, () => 0n))
   const { message } = yield* Effect.flip(pay)
   assert.strictEqual(reverted.size, 3)
   assert.include(message, `the transaction ${[...reverted.keys()].at(-1)} ran out of gas`)

@@ -224,7 +224,7 @@ class Manager {
   #include<E, R>(goal: Goal<E, R>, offered: Map<number, Sent>) {
     return Effect.gen({ self: this }, function*() {
       let rereads = 0
-      let widenings = 0
+      let reverts = 0
       while (true) {
         const reading = yield* offered.size === 0 ? this.#read(goal) : retry(this.#read(goal), rereading)
         const { block, missing, nonce } = reading
@@ -251,7 +251,9 @@ class Manager {
         const trial = planned === undefined ? {} : { estimate: named(step, this.#triedEstimate(transaction)) }
         const offer = yield* Effect.result(this.#offer(nonce, [{ step, transaction, ...trial }]))
         if (offer._tag === "Success") {
-          if (planned === undefined && this.#reverted?.outOfGas && ++widenings < mostReverts) continue
+          const reverted = planned === undefined ? this.#reverted : undefined
+          if (reverted && ++reverts === mostReverts) return yield* new L1StepFailed({ step, reason: reverted.reason })
+          if (reverted?.outOfGas) continue
           // The account's node may have used the nonce first. Then nothing was paid, and the next one is as good.
           if (offer.success !== "unsent") offered.set(nonce, { ...missing, outcome: offer.success })
           continue

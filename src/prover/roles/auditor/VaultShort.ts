@@ -2,11 +2,12 @@
  * Finds prover fees that wait on L1 without money in the vault. An update records a debt for each such block (RW-9),
  * and its sender pays for that storage. No choice of proofs avoids that, so only people can help.
  */
-import { Effect, Schedule, Stream } from "effect"
+import { Effect, Stream } from "effect"
 import type { L1 } from "../../../chains/l1/L1.ts"
 import type { Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
 import type { Condition } from "../../../domain/Condition.ts"
 import { available } from "../../../domain/contracts/Audit.ts"
+import { retryForever } from "../../../platform/telemetry/Retry.ts"
 
 /** What the vault owes this node. A reading can take many requests, so it follows only changes of the debts. */
 export const owedChanges = ({ owedAt }: L1["Service"], view: RollupView["Service"]): Stream.Stream<bigint> => {
@@ -17,7 +18,7 @@ export const owedChanges = ({ owedAt }: L1["Service"], view: RollupView["Service
     Stream.changesWith((a, b) => a.books.debts === b.books.debts),
     Stream.dropWhile(({ books }) => books.debts === 0n),
     Stream.buffer({ capacity: 1, strategy: "sliding" }),
-    Stream.mapEffect(() => Effect.orDie(Effect.retry(read, Schedule.spaced("1 minute"))))
+    Stream.mapEffect(() => retryForever(read, { what: "read the vault's debts", pause: "1 minute", alarm: () => undefined }))
   )
 }
 

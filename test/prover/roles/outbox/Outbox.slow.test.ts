@@ -389,7 +389,7 @@ describe("ND-3: the hot account", () => {
 
   virtual("if no limit is wide enough, the rest names the transaction and its gas", () =>
     inModel(Effect.gen(function*() {
-      const outbox = yield* Effect.provideService(flagging(), L1, lowEstimates(yield* L1, 1n))
+      const outbox = yield* Effect.provideService(flagging(), L1, lowEstimates(yield* L1, 0n))
       for (const key of ["1", "2", "3"]) yield* Effect.andThen(outbox.flag(key), bringForward(outbox, isFree))
       const { message } = yield* Effect.flip(outbox.flag("4"))
       assert.include(message, `the transaction ${(yield* included).at(-1).hash} ran out of gas`)
