@@ -4,14 +4,17 @@
  */
 import { readFileSync } from "node:fs"
 
-/** The model's L1 lacks some of the members that the port declares as optional. */
-const port = readFileSync(new URL("../../src/chains/l1/L1.ts", import.meta.url), "utf8")
-const declaration = /^export class L1 extends[^]*?^}/m.exec(port)[0]
-const optionalInL1 = Array.from(declaration.matchAll(/^ {2}readonly (\w+)\?/gm), ([, name]) => name)
+const optionalIn = (path) => {
+  const source = readFileSync(new URL(`../../src/${path}`, import.meta.url), "utf8")
+  return Array.from(source.matchAll(/^ {2}readonly (\w+)\?/gm), ([, name]) => name)
+}
+
+/** A model may lack the members that its port declares as optional. Each port is known by a member of its own. */
+const optional = { dryRunSigned: optionalIn("chains/l1/L1.ts"), verifyingKeys: optionalIn("proofs/ProofSystem.ts") }
 
 export const stubOf = (real, changes) => {
-  const isKnown = (name) => name in real || ("dryRunSigned" in real && optionalInL1.includes(name))
-  const unknown = Object.keys(changes).filter((name) => !isKnown(name))
+  const allowed = Object.entries(optional).flatMap(([mark, names]) => mark in real ? names : [])
+  const unknown = Object.keys(changes).filter((name) => !(name in real) && !allowed.includes(name))
   if (unknown.length > 0) throw new Error(`the service has no member ${unknown.join(", ")}`)
   return { ...real, ...changes }
 }
