@@ -1,32 +1,19 @@
 /**
  * Moves ether between L1 and the rollup: `node user.ts deposit 1.5`, and `node user.ts withdraw`.
  */
-import { Console, Effect, FileSystem, Schedule, Schema, Stream } from "effect"
-import { checkpointRegistryAbi, stateUpdateAbi } from "lignum/abi"
-import { BlockWitness } from "lignum/domain"
-import { runMain } from "lignum/rollup"
+import { Console, Effect, FileSystem, Schedule, Stream } from "effect"
+import { newestOpenHeader, runMain } from "lignum/rollup"
 import { type Address, createWalletClient, type Hex, http, parseEther, parseEventLogs, publicActions } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { genesisState, pathOf, receive } from "./accounts.ts"
 import { type Bridge, bridgeAbi, messagesFrom, readBridge } from "./contract.ts"
 
-const decodeWitness = Schema.decodeUnknownEffect(Schema.toCodecJson(BlockWitness))
-
-/** The header of the newest block that has both a proof and a checkpoint on L1. Undefined if there is none. */
-const provenHeader = Effect.fnUntraced(function*({ address, client, ledger }: Bridge) {
-  const state = yield* Effect.tryPromise(async () => {
-    const registry = await client.readContract({ address, abi: bridgeAbi, functionName: "registry" })
-    return { address: await client.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "stateUpdate" }), abi: stateUpdateAbi }
-  })
-  const [, tip] = yield* Effect.tryPromise(() => client.readContract({ ...state, functionName: "tip" }))
-  // An update may end between two checkpoints.
-  for (let number = tip; number > 0n; number--) {
-    const witness = yield* Effect.tryPromise(async () => (await fetch(`${ledger}/witness?block=${number}`)).json())
-    const { header } = yield* decodeWitness(witness)
-    const [proven] = yield* Effect.tryPromise(() => client.readContract({ ...state, functionName: "boundary", args: [header.hash] }))
-    if (proven) return header
-  }
-  return undefined
+/** The header of the newest block that has both a proof and a checkpoint on L1. */
+const provenHeader = Effect.fnUntraced(function*({ address, client, l1, ledger }: Bridge) {
+  const chainId = yield* Effect.tryPromise(() => client.getChainId())
+  const contract = { address, abi: bridgeAbi }
+  const registry = yield* Effect.tryPromise(() => client.readContract({ ...contract, functionName: "registry" }))
+  return yield* newestOpenHeader({ url: l1, chainId, registry, ledger, blockTag: "latest" })
 })
 
 /**

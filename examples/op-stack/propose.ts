@@ -2,14 +2,12 @@
  * Keeps creating a game for the newest settled batch. Anyone can run it, and it stores nothing.
  */
 import { Duration, Effect, Schedule, Schema } from "effect"
-import { checkpointRegistryAbi, stateUpdateAbi } from "lignum/abi"
-import { Header, HexBytes } from "lignum/domain"
-import { runMain } from "lignum/rollup"
+import { checkpointRegistryAbi } from "lignum/abi"
+import { HexBytes } from "lignum/domain"
+import { newestOpenHeader, runMain } from "lignum/rollup"
 import { type Address, fromRlp, getContract, type Hex, http, zeroAddress } from "viem"
 import { factoryAbi, gameAbi, portalAbi, proposerAbi } from "./abi.ts"
 import { attempt, readSetup, type Setup } from "./setup.ts"
-
-const Batches = Schema.toCodecJson(Schema.Array(Schema.Struct({ header: Header })))
 
 /** Asks the factory, so that the loop follows when its owner installs another game. */
 const findProposer = async ({ gameType, l1, portal }: Setup): Promise<Address> => {
@@ -17,30 +15,6 @@ const findProposer = async ({ gameType, l1, portal }: Setup): Promise<Address> =
   const game = await l1.readContract({ address: factory, abi: factoryAbi, functionName: "gameImpls", args: [gameType] })
   if (game === zeroAddress) throw new Error(`the factory's owner has not called setImplementation for type ${gameType}`)
   return l1.readContract({ address: game, abi: gameAbi, functionName: "proposer" })
-}
-
-/** The hash comes from L1, so one honest validator is enough. */
-const fetchHeader = ({ validators }: Setup, number: number, hash: Hex): Promise<Header> =>
-  Promise.any(validators.map(async ({ url }) => {
-    const signal = AbortSignal.timeout(30_000)
-    const response = await fetch(`${url.replace(/\/$/, "")}/batches?from=${number}`, { signal })
-    const header = Schema.decodeUnknownSync(Batches)(await response.json())[0]?.header
-    if (header?.hash !== hash) throw new Error("it has another batch")
-    return header
-  })).catch(() => Promise.reject(new Error(`no validator in join.json serves batch ${number}`)))
-
-/** An update may end between two checkpoints. Then a contract can open only an earlier batch. */
-const findOpenBatch = async (setup: Setup, address: Address): Promise<Header | undefined> => {
-  const { read } = getContract({ address, abi: stateUpdateAbi, client: setup.l1 })
-  const tip = await read.tip()
-  let hash: Hex = tip[0]
-  for (let number = Number(tip[1]); number > 0; number--) {
-    const header = await fetchHeader(setup, number, hash)
-    const [isOpen] = await read.boundary([hash])
-    if (isOpen) return header
-    hash = header.parentHash
-  }
-  return undefined
 }
 
 const fetchL2Header = async ({ l2 }: Setup, hash: Hex): Promise<Hex> =>
@@ -61,8 +35,11 @@ const proposeNewest = Effect.fnUntraced(function*(setup: Setup): Effect.fn.Retur
     yield* Effect.logWarning(`the game sees no batches of the contract StateUpdate ${present}. Check it, and run deploy.ts`)
   }
 
-  const batch = yield* attempt("find the newest settled batch", () => findOpenBatch(setup, trusted))
-  if (batch === undefined) return false
+  const chainId = yield* attempt("read L1's chain id", () => l1.getChainId())
+  const rollup = { url: l1.transport.url!, chainId, registry, ledger: setup.validators.map(({ url }) => url) }
+  const batch = yield* newestOpenHeader({ ...rollup, stateUpdate: trusted, blockTag: "latest" })
+  // The start has no proof.
+  if (batch === undefined || batch.number === 0) return false
   const l2Header = yield* attempt("call debug_getRawHeader on L2", () => fetchL2Header(setup, batch.transactionsRoot))
   if (heightOf(l2Header) <= (yield* attempt("read the proposer", () => proposer.read.newestHeight()))) return false
 

@@ -6,6 +6,7 @@ import { Argument, Command, Flag } from "effect/cli"
 import { readJoinFile } from "../chains/JoinFile.ts"
 import { askBatches, findServer, serversOf } from "../chains/ledger/Heights.ts"
 import { layerKeptHttp } from "../chains/ledger/RemoteLedger.ts"
+import { newestOpenHeader } from "../chains/OpenHeader.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { explainCondition } from "../domain/Condition.ts"
 import { spanText } from "../domain/SpanText.ts"
@@ -52,6 +53,13 @@ const outlookText = ({ checkpointIn, settledIn }: Whereabouts, { plannedWait, wa
   return `${checkpoint}L1 shows too few recent updates to tell when it settles.`
 }
 
+const finalityText = (isFinal: boolean | null): string => {
+  if (isFinal === null) return "Whether it is final is unknown."
+  return isFinal
+    ? "It is final: a bridge can open its batch or a later one, and L1 has finalized that."
+    : "It is not final yet: that needs an update which passes its checkpoint, in a block that L1 has finalized."
+}
+
 const delaying: ReadonlyArray<string> = ["BacklogGrowing", "CheckpointsStalled", "SettlementOverdue", "TurnsNear", "VerifiersOff"]
 
 export const locate = Command.make(
@@ -85,12 +93,21 @@ export const locate = Command.make(
       const found = yield* Effect.mapError(locateBlock(block, join, summary, (from) => askBatches(server, from)), unanswered)
 
       const waits = found.stage !== "start" && found.stage !== "settled"
+      const { chainId, registry } = join
+      const opening = newestOpenHeader({ url, chainId, registry, ledger: serversOf(join), blockTag: "finalized" })
+      // A settled block without a batch is older than all that the validator has.
+      const oldest = Effect.map(askBatches(server, 1), ([first]) => (first?.header.number ?? 1) - 1)
+      const batch = found.batch ?? (found.stage === "settled" ? yield* Effect.mapError(oldest, unanswered) : 0)
+      const isFinal = waits ? false : yield* opening.pipe(
+        Effect.map((header) => header !== undefined && header.number >= batch),
+        Effect.catch(({ reason }) => Effect.as(Effect.logWarning(`cannot read what L1 has finalized: ${reason}`), null))
+      )
       const alarms = conditions.map(({ _tag }) => _tag).filter((code) => waits && delaying.includes(code))
       const overdue = conditions.filter(({ _tag }) => waits && _tag === "SettlementOverdue")
       const { plannedWait, wait } = summary.progress
-      yield* print(json, { ...found, settledHeight, alarms, wait, plannedWait }, [
+      yield* print(json, { ...found, isFinal, settledHeight, alarms, wait, plannedWait }, [
         placeText(found),
-        ...waits ? [outlookText(found, summary.progress)] : [],
+        waits ? outlookText(found, summary.progress) : finalityText(isFinal),
         ...overdue.map((condition) => `Settlement is overdue: ${explainCondition(condition)}.`),
         ...alarms.length === 0 ? [] : [`It may take much longer: \`lignum watch\` shows ${alarms.join(" and ")}.`],
         progressText(summary)

@@ -8,6 +8,7 @@ export { buildContracts, compileContract } from "../chains/l1/contracts/Contract
 export { Deployment, readDeployment, writeDeployment } from "../chains/l1/contracts/Deployment.ts"
 export { RollupView } from "../chains/l1/RollupView.ts"
 export { LedgerSource, LedgerUnavailable } from "../chains/ledger/LedgerSource.ts"
+export { HeaderUnavailable, newestOpenHeader, type OpenHeaderOptions } from "../chains/OpenHeader.ts"
 export { FiniteDuration } from "../domain/FiniteDuration.ts"
 export { ConfigurationUnusable, readConfigurationFile } from "../platform/config/ConfigurationFile.ts"
 export { runMain } from "../platform/process/RunMain.ts"

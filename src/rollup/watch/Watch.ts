@@ -17,10 +17,10 @@ import { retryForever } from "../../platform/telemetry/Retry.ts"
 import { millis } from "./WatchedState.ts"
 import type { Status } from "./Status.ts"
 import { makeWatcher, type WatchOptions } from "./Watcher.ts"
-import { watchRoutes } from "./WatchRoutes.ts"
+import { answerOpenHeader, watchRoutes } from "./WatchRoutes.ts"
 
 export interface Watch {
-  /** The page, `/status`, `/metrics`, `/livez` and `/readyz`. No request reaches L1. */
+  /** The page, `/status`, `/metrics`, `/livez`, `/readyz` and `/open-header`. Only the last one asks L1. */
   readonly routes: Layer.Layer<never, never, RouteServices>
   readonly status: Effect.Effect<Status>
 }
@@ -75,5 +75,6 @@ export const startWatch = Effect.fnUntraced(function*(
   })
   const viewing = view && (yield* Effect.forkScoped(view.present))
   const hasReadL1 = ({ rollup }: Status): boolean => viewing ? viewing.pollUnsafe() !== undefined : rollup !== null
-  return { status, routes: watchRoutes(options, status, Effect.map(status, (now) => healthOf(now, hasReadL1(now)))) }
+  const health = Effect.map(status, (now) => healthOf(now, hasReadL1(now)))
+  return { status, routes: watchRoutes(options, status, health, yield* answerOpenHeader(options, pause)) }
 })

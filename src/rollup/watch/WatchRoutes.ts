@@ -1,15 +1,20 @@
 /**
  * Serves a rollup's status over HTTP. The routes share a listener with others, so they claim only their own paths.
  */
-import { Effect, Layer } from "effect"
+import { Cache, Effect, Fiber, Layer, Schema, type Scope } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { urlsOf } from "../../chains/l1/Providers.ts"
+import { serversOf } from "../../chains/ledger/Heights.ts"
+import { blockTags, newestOpenHeader, type OpenHeaderOptions } from "../../chains/OpenHeader.ts"
+import { Header } from "../../domain/Block.ts"
+import { withoutSecrets } from "../../platform/errors/MaskedUrl.ts"
 import { formatMetrics, metricsType } from "../../platform/monitor/Metrics.ts"
 import type { Page } from "../../platform/monitor/PageBuild.ts"
 import { pageRoutes } from "../../platform/monitor/PageRoutes.ts"
 import { type Health, probes } from "../../platform/monitor/Probes.ts"
 import { refusalOf, securityHeaders } from "../../platform/monitor/RequestGuard.ts"
 import type { RouteServices } from "../../platform/net/HttpListener.ts"
-import { refuse } from "../../platform/net/JsonAnswers.ts"
+import { encoderOf, refuse } from "../../platform/net/JsonAnswers.ts"
 import { type Status, statusJson } from "./Status.ts"
 import type { WatchOptions } from "./Watcher.ts"
 import { watchFamilies } from "./WatchMetrics.ts"
@@ -35,10 +40,36 @@ const answer = (contentType: string) => (text: string): HttpServerResponse.HttpS
   return HttpServerResponse.text(text, { contentType, headers: { "cache-control": "no-store" } })
 }
 
+type Answer = Effect.Effect<HttpServerResponse.HttpServerResponse, never, HttpServerRequest.ParsedSearchParams>
+
+const encodeHeader = encoderOf(Header)
+
+/** Anyone can ask for `/open-header`, so all requests for a block tag share a reading for so many milliseconds. */
+export const answerOpenHeader = Effect.fnUntraced(function*(
+  { join, running, url }: WatchOptions,
+  timeToLive: number
+): Effect.fn.Return<Answer, never, Scope.Scope> {
+  const lookup = (blockTag: OpenHeaderOptions["blockTag"]) =>
+    newestOpenHeader({ ...join, stateUpdate: undefined, url, ledger: serversOf(running?.join ?? join), blockTag }).pipe(
+      Effect.map((header) => ({ blockTag, hash: header?.hash ?? null, header: header ? encodeHeader(header) : null })),
+      Effect.map((json) => answer("application/json")(JSON.stringify(json))),
+      Effect.catch(({ message }) => Effect.succeed(refuse(503, withoutSecrets(message, urlsOf(url)))))
+    )
+  const answers = yield* Cache.make({ lookup, capacity: blockTags.length, timeToLive })
+  const scope = yield* Effect.scope
+  return Effect.flatMap(HttpServerRequest.ParsedSearchParams, ({ blockTag = "finalized" }) => {
+    const isKnown = Schema.is(Schema.Literals(blockTags))(blockTag)
+    if (!isKnown) return Effect.succeed(refuse(400, "the parameter `blockTag` must be latest, safe or finalized"))
+    // A client that hangs up must not end the shared reading, or each of its requests would start another.
+    return Effect.flatMap(Effect.forkIn(Cache.get(answers, blockTag), scope), Fiber.join)
+  })
+})
+
 export const watchRoutes = (
   { hostNames = [], program }: Pick<WatchOptions, "hostNames" | "program">,
   status: Effect.Effect<Status>,
-  health: Effect.Effect<Health>
+  health: Effect.Effect<Health>,
+  openHeader: Answer
 ): Layer.Layer<never, never, RouteServices> => {
   const guard = HttpRouter.middleware((respond) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, ({ headers }) => {
@@ -52,6 +83,7 @@ export const watchRoutes = (
   return Layer.mergeAll(
     HttpRouter.add("GET", "/status", Effect.map(Effect.map(status, statusJson), answer("application/json"))),
     HttpRouter.add("GET", "/metrics", Effect.map(metrics, answer(metricsType))),
+    HttpRouter.add("GET", "/open-header", openHeader),
     probes(health),
     pageRoutes(watchPage, ["/", "/assets/:name"])
   ).pipe(Layer.provide(guard.layer))

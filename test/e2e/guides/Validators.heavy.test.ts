@@ -55,7 +55,7 @@ it.live("docs/rollup/deployment.md leads to a checked rollup, and a checkpoint o
     )
     assert.isAbove(JSON.parse((yield* run(`lignum watch --join join.json --l1 ${l1.url} --once --json`)).stdout).rollup.settling.checkpointedBlock, 0)
     const located = JSON.parse((yield* run(`lignum locate 37 --l1 ${l1.url} --json`)).stdout)
-    assert.include(located, { stage: "checkpointed", batch: 1, settledHeight: 36 })
+    assert.include(located, { stage: "checkpointed", batch: 1, settledHeight: 36, isFinal: false })
     // anvil's newest 64 blocks are not final.
     for (const [, height] of said().matchAll(/has the blocks \d+ to (\d+)/g)) assert.isAtMost(Number(height), 300 - 64)
   }).pipe(Effect.scoped))

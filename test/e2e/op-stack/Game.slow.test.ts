@@ -175,7 +175,7 @@ live("the loop waits for owner and guardian, and finds the open batch beside a l
   const batches = [yield* settled(l2HeaderAt("0x0a")), append(l2HeaderAt("0x14")), append(l2HeaderAt("0x1e"))]
   yield* certify(batches[2])
   yield* prove(batches[1])
-  const page = (from) => [{ header: Schema.encodeSync(Schema.toCodecJson(Header))(headers[from]) }]
+  const page = (from = 0) => Schema.encodeSync(Schema.toCodecJson(Header))(headers[from])
   const validators = [{ url: yield* serve(() => page(0)) }, { url: yield* serve(({ url }) => page(url.split("=")[1])) }]
   const l2 = yield* serve(async (request) => {
     const { params } = await json(request)

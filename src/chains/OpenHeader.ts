@@ -1,0 +1,92 @@
+/**
+ * Finds the newest header that a bridge can open (ST-9).
+ *
+ * L1's tip is not the answer, because an update may end between two checkpoints. And L1 has only hashes. So the search
+ * follows the parent hashes back from the tip, and takes each header from any server that has the one with that hash.
+ *
+ * Example: blocks 4 and 8 have checkpoints, and an update ends at block 6. The answer is the header of block 4.
+ */
+import { Effect, Schema } from "effect"
+import type { PublicClient } from "viem"
+import { BlockNumber } from "../domain/Amount.ts"
+import { type BlockRef, type Header, isGenesis } from "../domain/Block.ts"
+import { type Address, toAddress, zeroAddress } from "../domain/Hash.ts"
+import { activeStateUpdate, readOne, stateUpdateGetters } from "./l1/contracts/Getters.ts"
+import { commandClient } from "./l1/L1Client.ts"
+import { type ProviderUrls, urlsOf } from "./l1/Providers.ts"
+import { ask } from "./l1/viem/Clients.ts"
+import { headerAt, type Ledger } from "./ledger/LedgerSource.ts"
+import * as RemoteLedger from "./ledger/RemoteLedger.ts"
+
+export const blockTags = ["latest", "safe", "finalized"] as const
+
+export interface OpenHeaderOptions {
+  /** L1's JSON-RPC providers. Several must agree. */
+  readonly url: ProviderUrls
+  readonly chainId: number
+  /** The rollup's `CheckpointRegistry`. */
+  readonly registry: string
+  /** The only `StateUpdate` that the bridge trusts. Default: the one in office. */
+  readonly stateUpdate?: string | undefined
+  /** The URLs of the rollup's ledger or validators. None of them is trusted. */
+  readonly ledger: string | ReadonlyArray<string>
+  /** The L1 block that is asked. A reorganisation can take back any answer but that of "finalized". */
+  readonly blockTag: typeof blockTags[number]
+}
+
+/** L1 or the ledger has not answered. That does not mean that no header is open, so ask again. */
+export class HeaderUnavailable extends Schema.TaggedError<HeaderUnavailable>()("HeaderUnavailable", {
+  reason: Schema.String
+}) {
+  override get message(): string {
+    return `cannot find the newest header that a bridge can open: ${this.reason}`
+  }
+}
+
+const askL1 = <A>(request: () => Promise<A>): Effect.Effect<A, HeaderUnavailable> =>
+  Effect.mapError(ask("", request), ({ reason }) => {
+    return new HeaderUnavailable({ reason: `${reason}. Check L1's provider, and the rollup's addresses` })
+  })
+
+/** The contract that the bridge asks. The zero address if the block is older than that contract. */
+const contractAt = async (client: PublicClient, blockNumber: bigint, options: OpenHeaderOptions): Promise<Address> => {
+  const address = toAddress(options.stateUpdate ?? options.registry)
+  if (await client.getCode({ address, blockNumber }) !== undefined) {
+    return options.stateUpdate === undefined ? activeStateUpdate(client, { registry: address }, blockNumber) : address
+  }
+  if (await client.getCode({ address }) !== undefined) return zeroAddress
+  throw new Error(`L1 has no contract at ${address}`)
+}
+
+const headerOf = (servers: ReadonlyArray<Ledger>, { hash, number }: Pick<BlockRef, "hash" | "number">) => {
+  const reason = `no server has block ${number} as L1 has settled it. Check the URLs of the ledger or the validators`
+  const missing = (): HeaderUnavailable => new HeaderUnavailable({ reason })
+  // The first header has a route of its own, and any number.
+  const candidates = servers.flatMap((server) => [headerAt(server, number), server.genesis])
+  const fitting = candidates.map((header) => Effect.filterOrFail(header, (found) => found.hash === hash, missing))
+  return Effect.mapError(Effect.timeout(Effect.raceAll(fitting), "10 seconds"), missing)
+}
+
+/**
+ * Returns the newest header that `requireProven` accepts as of an L1 block. Until the first update passes a checkpoint,
+ * that is the genesis header. Returns undefined if there is none, as in a block before the deployment.
+ */
+export const newestOpenHeader = Effect.fnUntraced(function*(options: OpenHeaderOptions) {
+  const { blockTag, ledger } = options
+  const { crossChecked, follower, reader } = yield* commandClient(options)
+  // Providers can agree on the finalized block, but each has a newest block of its own.
+  const chooser = blockTag === "finalized" ? crossChecked : follower
+  const { number: block } = yield* askL1(() => chooser.getBlock({ blockTag }))
+  const contract = yield* askL1(() => contractAt(reader, block, options))
+  if (contract === zeroAddress) return undefined
+
+  const { isOpen, tip } = stateUpdateGetters(contract)
+  const urls = urlsOf(ledger).filter((url) => URL.canParse(url))
+  const servers = yield* Effect.forEach(urls, (url) => RemoteLedger.make(url))
+  let header: Header = yield* headerOf(servers, yield* askL1(() => readOne(reader, block, tip)))
+  while (!(yield* askL1(() => readOne(reader, block, isOpen(header.hash))))) {
+    if (isGenesis(header)) return undefined
+    header = yield* headerOf(servers, { hash: header.parentHash, number: BlockNumber.make(header.number - 1) })
+  }
+  return header
+}, Effect.provide(RemoteLedger.layerHttp))
