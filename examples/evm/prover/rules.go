@@ -12,6 +12,13 @@ import (
 var chains = map[string]*params.ChainConfig{
 	"dev":     params.AllDevChainProtocolChanges,
 	"mainnet": params.MainnetChainConfig,
+	// The newest rules that SP1's program `evm` knows.
+	"dev-amsterdam": withoutBogota(*params.AllDevChainProtocolChanges),
+}
+
+func withoutBogota(config params.ChainConfig) *params.ChainConfig {
+	config.BogotaTime = nil
+	return &config
 }
 
 type chainRules struct {
@@ -21,7 +28,7 @@ type chainRules struct {
 }
 
 func parseRules(args []string) (chainRules, error) {
-	usage := errors.New("usage: prover dev|mainnet [--withdrawals=refuse|--withdrawals=allow]")
+	usage := errors.New("usage: prover dev|dev-amsterdam|mainnet [--withdrawals=refuse|--withdrawals=allow]")
 	if len(args) < 1 || len(args) > 2 || chains[args[0]] == nil {
 		return chainRules{}, usage
 	}

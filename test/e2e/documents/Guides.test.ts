@@ -21,6 +21,7 @@ const followed = {
   "examples/bls12-381/README.md": "test/e2e/examples/Bls.heavy.test.ts",
   "examples/bridge/README.md": "test/e2e/examples/Bridge.long.test.ts",
   "examples/cometbft/README.md": "test/e2e/examples/CometBft.long.test.ts",
+  "examples/ether-bridge/README.md": "test/e2e/ether-bridge/Bridge.heavy.test.ts",
   "examples/evm/README.md": "test/e2e/examples/Evm.heavy.test.ts",
   "examples/op-stack/README.md": "test/e2e/op-stack/settling.ts",
   "examples/python/README.md": "test/e2e/examples/PythonRollup.heavy.test.ts",

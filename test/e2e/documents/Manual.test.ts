@@ -41,7 +41,7 @@ it("every relative link leads to a file, and to a heading if it names one", () =
 })
 
 it("the package has every file that its pages link to", () => {
-  expect(["docs/README.md", "examples/evm/go.mod", "test/support/run.ts"].map(isPacked)).toEqual([true, false, false])
+  expect(["docs/README.md", "examples/cometbft/go.mod", "test/support/run.ts"].map(isPacked)).toEqual([true, false, false])
   const dead = pages.filter(isPacked).flatMap((page) =>
     linksOf(page).filter(({ target }) => !isPacked(target) && !isPacked(join(target, "README.md")))
       .map(({ target }) => `${page}: ${target}`)

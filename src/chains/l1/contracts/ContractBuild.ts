@@ -83,8 +83,11 @@ type Sources = Record<string, { readonly content: string }>
 const require = createRequire(import.meta.url)
 
 /** The file of a source. Contracts of other projects import those of this package as `lignum/contracts/src/…`. */
-const remapped = (name: string): string =>
-  name.startsWith("solady/") ? require.resolve(`solady/src/${name.slice("solady/".length)}`) : path.resolve(packageRoot, name.replace(/^lignum\//, ""))
+const remapped = (name: string): string => {
+  if (name.startsWith("solady/")) return require.resolve(`solady/src/${name.slice("solady/".length)}`)
+  if (name.startsWith("@openzeppelin/contracts/")) return require.resolve(name)
+  return path.resolve(packageRoot, name.replace(/^lignum\//, ""))
+}
 
 /** The file of a deployment's contract. */
 const sourceOf = (name: ContractName) => `contracts/src/${name}.sol`
@@ -267,8 +270,8 @@ export const sourcesOfBuild = (build: ContractBuild): Effect.Effect<Array<Contra
     }))
 
 /**
- * Compiles a contract that belongs to a rollup. It has the name of its file, and may import files beside it, solady, and this package's contracts
- * as `lignum/contracts/src/…`.
+ * Compiles a contract that belongs to a rollup. It has the name of its file, and may import files beside it, solady,
+ * OpenZeppelin, and this package's contracts as `lignum/contracts/src/…`.
  *
  * @param file absolute path, or `lignum/contracts/src/…`
  * @returns its creation code

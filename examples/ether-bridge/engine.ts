@@ -1,0 +1,54 @@
+/**
+ * Drives a geth through the Engine API, as a consensus client does, under the fork Amsterdam.
+ *
+ * The folder `data/blocks` is the chain. A killed geth may forget its newest blocks, and the sequencer would then make
+ * others in their place. So each block is stored there before any geth imports it.
+ */
+import { createHmac } from "node:crypto"
+import { existsSync } from "node:fs"
+import { type Client, createClient, type Hex, http, zeroHash } from "viem"
+import { inData, readData } from "./bridge.ts"
+
+export interface Payload {
+  readonly executionPayload: { readonly blockHash: Hex; readonly transactions: ReadonlyArray<Hex> }
+  readonly executionRequests: ReadonlyArray<Hex>
+}
+
+const base64 = (json: object): string => Buffer.from(JSON.stringify(json)).toString("base64url")
+
+const authorization = (): string => {
+  const claims = `${base64({ typ: "JWT", alg: "HS256" })}.${base64({ iat: Math.round(Date.now() / 1_000) })}`
+  const signature = createHmac("sha256", Buffer.from(readData("jwt.key"), "hex")).update(claims).digest("base64url")
+  return `Bearer ${claims}.${signature}`
+}
+
+export const engineAt = (url: string): Client => {
+  const onFetchRequest = (_: Request, init: RequestInit) => {
+    return { ...init, url, headers: { ...init.headers, authorization: authorization() } }
+  }
+  return createClient({ transport: http(url, { timeout: 60_000, onFetchRequest }), cacheTime: 0 })
+}
+
+export const call = <A>(engine: Client, method: string, ...params: ReadonlyArray<unknown>): Promise<A> => {
+  return engine.request({ method, params } as never)
+}
+
+/** Sets geth's head. The zero hash leaves its finalized block as it is. With attributes, geth begins the next block. */
+export const choose = (engine: Client, headBlockHash: Hex, final: Hex = zeroHash, attributes: object | null = null) => {
+  const choice = { headBlockHash, safeBlockHash: final, finalizedBlockHash: final }
+  return call<{ payloadId: Hex }>(engine, "engine_forkchoiceUpdatedV4", choice, attributes)
+}
+
+export const blockFile = (number: bigint): string => `blocks/${number}.json`
+
+/** Imports the stored blocks that geth lacks. geth executes each one, and refuses it if it is invalid. */
+export const catchUp = async (engine: Client): Promise<void> => {
+  const head = BigInt(await call<Hex>(engine, "eth_blockNumber"))
+  for (let number = head + 1n; existsSync(inData(blockFile(number))); number++) {
+    const { executionPayload, executionRequests }: Payload = JSON.parse(readData(blockFile(number)))
+    const params = [executionPayload, [], zeroHash, executionRequests]
+    const { status, validationError } = await call<Record<string, string>>(engine, "engine_newPayloadV5", ...params)
+    if (status !== "VALID") throw new Error(`geth calls block ${number} ${status}: ${validationError}`)
+    await choose(engine, executionPayload.blockHash)
+  }
+}

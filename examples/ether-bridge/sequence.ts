@@ -1,0 +1,34 @@
+/**
+ * The sequencer: `node sequence.ts ENGINE_URL FEE_RECIPIENT` makes a block from geth's pool every two seconds.
+ */
+import { renameSync, writeFileSync } from "node:fs"
+import { setTimeout as sleep } from "node:timers/promises"
+import { toHex, zeroHash } from "viem"
+import { getBlock } from "viem/actions"
+import { inData, repeat } from "./bridge.ts"
+import { blockFile, call, catchUp, choose, engineAt, type Payload } from "./engine.ts"
+
+const [url, suggestedFeeRecipient] = process.argv.slice(2)
+const engine = engineAt(url!)
+
+await repeat(async () => {
+  await catchUp(engine)
+  const parent = await getBlock(engine)
+  const number = parent.number + 1n
+  const { payloadId } = await choose(engine, parent.hash, zeroHash, {
+    timestamp: toHex(Math.max(Number(parent.timestamp) + 1, Math.floor(Date.now() / 1_000))),
+    slotNumber: toHex(number),
+    targetGasLimit: toHex(parent.gasLimit),
+    prevRandao: zeroHash,
+    parentBeaconBlockRoot: zeroHash,
+    suggestedFeeRecipient,
+    withdrawals: []
+  })
+  await sleep(1_500)
+  const block = await call<Payload>(engine, "engine_getPayloadV6", payloadId)
+  writeFileSync(inData("blocks/draft"), JSON.stringify(block), { flush: true })
+  renameSync(inData("blocks/draft"), inData(blockFile(number)))
+  await catchUp(engine)
+  const { length } = block.executionPayload.transactions
+  return length > 0 && `made block ${number}. Transactions: ${length}`
+})
