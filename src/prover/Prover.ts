@@ -3,27 +3,26 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Context, Deferred, Effect, Exit, Layer, Metric, Option, Schema, Scope, Stream } from "effect"
+import type { NodeFields } from "../../schemas/options.js"
 import { NodeUnfit } from "../domain/Condition.ts"
 import type { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
+import { nameSecrets } from "../platform/config/GivenSecrets.ts"
 import { warnOfNode } from "../platform/process/WarnOfNode.ts"
 import { startNode } from "./Node.ts"
 import type { NodeOptions } from "./node/buildNode.ts"
 import type { KeptViews } from "./node/KeptViews.ts"
-import { decodeNodeConfig, type NodeConfig } from "./node/NodeConfig.ts"
+import { decodeNodeConfig } from "./node/NodeConfig.ts"
 import type { ProverService, StartedNode } from "./node/ProverService.ts"
 import { answerWith } from "./public/PublicAnswers.ts"
-import { type Line, NodeLost, type NodeRoles, rolesOver } from "./public/PublicRoles.ts"
+import { type Line, NodeLost, type NodeRoles, rolesOver, type Settlements } from "./public/PublicRoles.ts"
 import { expectStrategy } from "./roles/planner/CheckedStrategy.ts"
-
-type Fields = typeof NodeConfig.Encoded
 
 /**
  * The fields of a node's configuration file, in the same form: `docs/reference/configuration.md`. Most nodes need only
  * `join`, `data` and `l1`, because the rollup's `join.json` has the rest. Relative paths start at the working directory.
+ * A time may also be a `Duration`, an amount a `bigint` of wei, and a secret a `Redacted`.
  */
-export type ProverConfig =
-  & Pick<Fields, "data">
-  & { readonly [Section in keyof Fields]?: Partial<Fields[Section]> }
+export type ProverConfig = NodeFields
 
 /** A node cannot start, or has stopped by itself. The message says what to do, and `cause` is the original error. */
 export class ProverFailed extends Schema.TaggedError<ProverFailed>()("ProverFailed", {
@@ -73,7 +72,7 @@ const lineTo = (failure: Effect.Effect<never, ProverFailed>, views: KeptViews): 
   }
 }
 
-const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem, ...others }: NodeOptions<E>) {
+const start = Effect.fnUntraced(function*<E>(given: unknown, { proofSystem, ...others }: NodeOptions<E>) {
   yield* warnOfNode
   const config = yield* decodeNodeConfig(given, "the configuration of `Prover.layer`")
   yield* expectStrategy(others, "`Prover.layer`")
@@ -106,7 +105,7 @@ const start = Effect.fnUntraced(function*<E>(given: ProverConfig, { proofSystem,
  * ```ts
  * const program = Effect.gen(function*() {
  *   const prover = yield* Prover
- *   yield* Effect.log(`${prover.account} has earned ${(yield* prover.earnings).credited} wei`)
+ *   yield* Effect.log(`${prover.account} can claim ${(yield* prover.earnings).claimable} wei`)
  *   return yield* prover.failure
  * })
  * const prover = Prover.layer({ join: "join.json", data: "data", l1: { url, keyFile: "l1.key" } })
@@ -124,7 +123,9 @@ export class Prover extends Context.Service<Prover, ProverService<ProverFailed>>
   static readonly layer = <E = never>(
     config: ProverConfig,
     options: NodeOptions<E> = {}
-  ): Layer.Layer<Prover | NodeRoles, ConfigurationUnusable | ProverFailed | E> => {
-    return Layer.provide(Layer.effectContext(start(config, options)), NodeServices.layer)
+  ): Layer.Layer<Prover | NodeRoles | Settlements, ConfigurationUnusable | ProverFailed | E> => {
+    const { named, secrets } = nameSecrets(config)
+    const starting = Effect.provideContext(start(named, options), secrets)
+    return Layer.provide(Layer.effectContext(starting), NodeServices.layer)
   }
 }

@@ -3,35 +3,42 @@
  */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { type Duration, Effect, type FileSystem, Layer, Predicate, Schema } from "effect"
+import type { ClusterLocation, SingleNodeLocation } from "../../schemas/options.js"
 import { defaulting } from "../domain/Defaulting.ts"
 import { PositiveDuration } from "../domain/FiniteDuration.ts"
+import { field } from "../platform/config/ConfigurationFields.ts"
+import { nameSecrets } from "../platform/config/GivenSecrets.ts"
 import { ConfigurationUnusable, decodeConfiguration } from "../platform/config/ConfigurationFile.ts"
 import type { PrivateFileUnusable } from "../platform/config/PrivateFile.ts"
 import { Address, readSecret } from "../platform/net/SecureSocket.ts"
 import { readDatabaseUrl } from "./node/NodeConfig.ts"
-import { type NodeLost, type NodeRoles, rolesOver } from "./public/PublicRoles.ts"
+import { type NodeLost, type NodeRoles, rolesOver, type Settlements } from "./public/PublicRoles.ts"
 import { openLine, patiently, type SecretRefused, usualPatience } from "./public/RemoteLine.ts"
 import { RoleTransport } from "./rpc/RoleTransport.ts"
 import { connecting } from "./rpc/SocketTransport.ts"
 
-const patience = defaulting(PositiveDuration, usualPatience)
+const patience = field("Fail if the node is away for this long", defaulting(PositiveDuration, usualPatience))
 
-const OfNode = Schema.Struct({
-  host: defaulting(Address.fields.host, "127.0.0.1"),
-  port: Address.fields.port.check(
-    Schema.makeFilter((port) => port > 0 || "the port that the node has chosen, from `rpc.json` in its data folder")
-  ),
-  secretFile: Schema.String,
+const chosenPort = "the port that the node has chosen, from `rpc.json` in its data folder"
+const isChosen = Schema.makeFilter((port: number) => port > 0 || chosenPort)
+
+export const OfNode = Schema.Struct({
+  host: field("Connect to this host name or IP address", defaulting(Address.fields.host, "127.0.0.1")),
+  port: field("Connect to this port, the node's `rpc.port`", Address.fields.port.check(isChosen)),
+  secretFile: field("Present the secret in this file, a copy of the node's `rpc.secretFile`", Schema.String),
   patience
 })
 
-const OfCluster = Schema.Struct({ database: Schema.String, patience })
+export const OfCluster = Schema.Struct({
+  database: field("Find the cluster in this Postgres: its address, or a file of mode 600 with it", Schema.String),
+  patience
+})
 
 /**
  * Where a node is. A single node has the fields of its section `rpc`. A cluster has its `cluster.database`, which is a
  * URL or a file with one. `patience` is how long the node may be away, by default "1 minute".
  */
-export type NodeLocation = typeof OfNode.Encoded | typeof OfCluster.Encoded
+export type NodeLocation = SingleNodeLocation | ClusterLocation
 
 interface Way {
   readonly transport: RoleTransport["Service"]
@@ -61,8 +68,10 @@ const unusable = ({ cure, path, reason }: PrivateFileUnusable): Effect.Effect<ne
 }
 
 const connect = Effect.fnUntraced(function*(location: NodeLocation) {
+  const { named, secrets } = nameSecrets(location)
   const find = Predicate.hasProperty(location, "database") ? findCluster : findNode
-  const { patience, transport } = yield* Effect.catchTag(find(location), "PrivateFileUnusable", unusable)
+  const finding = Effect.provideContext(find(named), secrets)
+  const { patience, transport } = yield* Effect.catchTag(finding, "PrivateFileUnusable", unusable)
   return rolesOver(yield* Effect.provideService(openLine(patience), RoleTransport, transport))
 })
 
@@ -78,6 +87,6 @@ const connect = Effect.fnUntraced(function*(location: NodeLocation) {
  */
 export const connectToNode = (
   location: NodeLocation
-): Layer.Layer<NodeRoles, ConfigurationUnusable | SecretRefused | NodeLost> => {
+): Layer.Layer<NodeRoles | Settlements, ConfigurationUnusable | SecretRefused | NodeLost> => {
   return Layer.provide(Layer.effectContext(connect(location)), NodeFileSystem.layer)
 }

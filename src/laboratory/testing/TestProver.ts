@@ -19,7 +19,7 @@ import { type ProverService, proverService } from "../../prover/node/ProverServi
 import { roleSettings } from "../../prover/node/RoleSettings.ts"
 import type { ProverConfig } from "../../prover/Prover.ts"
 import { servePublic } from "../../prover/public/PublicAnswers.ts"
-import { type NodeLost, type NodeRoles, rolesOver } from "../../prover/public/PublicRoles.ts"
+import { type NodeLost, type NodeRoles, rolesOver, type Settlements } from "../../prover/public/PublicRoles.ts"
 import { openLine, usualPatience } from "../../prover/public/RemoteLine.ts"
 import { AuditorOptions } from "../../prover/roles/auditor/RewardAuditor.ts"
 import { FeeOptions } from "../../prover/roles/fees/FeeController.ts"
@@ -51,7 +51,7 @@ export interface TestProver extends ProverService<never> {
   /** Stops the node, installs the rollup's newest keys and proof system, and starts the node again. */
   readonly upgrade: Effect.Effect<void>
   /** Its roles, as `connectToNode` provides them. Their calls fail with `NodeLost` once it has been stopped for a minute. */
-  readonly roles: Layer.Layer<NodeRoles, NodeLost>
+  readonly roles: Layer.Layer<NodeRoles | Settlements, NodeLost>
 }
 
 /** What a test decides about a prover. `work`, `settling` and `flagging` are the sections of a node's configuration. */

@@ -19,7 +19,7 @@ import { startProver, type TestProver, type TestProverOptions } from "./TestProv
 import { expecting, makeWorld, type TestRollupOptions } from "./TestWorld.ts"
 
 /** A state update that L1 has accepted. It settled the blocks after `from` up to `to`. */
-interface Update {
+export interface Update {
   readonly from: number
   readonly to: number
   readonly submitter: Address
@@ -28,7 +28,7 @@ interface Update {
 }
 
 /** A period in which L1 pays only one prover for submitting an update. */
-interface Turn {
+export interface Turn {
   /** `null` if no prover is registered. */
   readonly holder: Address | null
   /** In the `Clock`'s milliseconds. */
@@ -41,7 +41,7 @@ interface Turn {
  * prover sends by default when L1 offers it that work. `bonus` is for overdue blocks, `bounty` for an update in the
  * account's turn, and `refund` for gas.
  */
-type Credit = Readonly<Record<CreditKind | "total", bigint>>
+export type Credit = Readonly<Record<CreditKind | "total", bigint>>
 
 /** Options of the type `Parameters<typeof TestRollup.layer>[0]` name no error, although their `E` is `unknown`. */
 type LayerError<E> = ConfigurationUnusable | (unknown extends E ? never : E)

@@ -3,6 +3,7 @@
  */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Context, Duration, Effect, Layer, Option, Ref, Schema, Struct } from "effect"
+import type { RollupFields } from "../../../schemas/options.js"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { Header } from "../../domain/Block.ts"
@@ -35,7 +36,7 @@ export interface TestRollupOptions<E = never> {
    * checkpoint and an update for every 4 blocks. A file with `settleWithin` gets its sizes from the `join.json` beside it,
    * or else from `source.traffic`.
    */
-  readonly rollup?: string | Partial<typeof RollupTerms.Encoded>
+  readonly rollup?: string | RollupFields
   /**
    * How long the modelled proof system takes to merge two proofs, or to make a proof for L1. With it, merges are work
    * that L1 pays for, as in a zkVM. Default: proofs are joined at no cost, as with Groth16.

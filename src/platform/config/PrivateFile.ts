@@ -7,6 +7,7 @@ import { shellCommand } from "../../domain/ShellCommand.ts"
 import { systemFault } from "../errors/SystemFault.ts"
 import { writeDurably } from "../files/DurableFile.ts"
 import { isExposed } from "./Exposure.ts"
+import { GivenSecrets } from "./GivenSecrets.ts"
 import { decodeText, readSmallFile } from "./SmallFile.ts"
 
 const octal = (mode: number): string => (mode & 0o777).toString(8).padStart(3, "0")
@@ -36,6 +37,8 @@ const refuseKeyAsName = (path: string) =>
 const readPrivateBytes = Effect.fnUntraced(function*(
   path: string
 ): Effect.fn.Return<Redacted.Redacted<Uint8Array>, PrivateFileUnusable, FileSystem.FileSystem> {
+  const given = (yield* GivenSecrets).get(path)
+  if (given !== undefined) return Redacted.make(Buffer.from(String(Redacted.value(given))))
   const fs = yield* FileSystem.FileSystem
   const unusable = (reason: string, cure?: string) => new PrivateFileUnusable({ path, reason, ...(cure === undefined ? {} : { cure }) })
   yield* refuseKeyAsName(path)
@@ -58,6 +61,7 @@ export const readPrivateFile = (path: string) => Effect.map(readPrivateBytes(pat
  */
 export const readSecretBytes = Effect.fnUntraced(function*(what: string, path: string) {
   const fs = yield* FileSystem.FileSystem
+  if ((yield* GivenSecrets).has(path)) return yield* readPrivateBytes(path)
   if (yield* Effect.orElseSucceed(fs.exists(path), () => false)) return yield* readPrivateBytes(path)
   return yield* new PrivateFileUnusable({
     path: `the file with ${what}`,

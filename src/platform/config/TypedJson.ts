@@ -4,7 +4,7 @@
  */
 import { Predicate, Result, Schema, SchemaAST } from "effect"
 import type { Path } from "./JsonText.ts"
-import { rewriteValue } from "./TypedValues.ts"
+import { rewriteValue, withoutWrapper } from "./TypedValues.ts"
 
 /** A mistake, with the way to its value. */
 export interface Fault {
@@ -105,8 +105,9 @@ const rewriteUnion = ({ types }: SchemaAST.Union, value: unknown, folder: string
  * @param folder at which relative paths start
  * @param name of the field or flag that has this JSON
  */
-export const rewriteJson = (schema: SchemaAST.AST, json: unknown, folder: string, name = ""): Rewritten => {
+export const rewriteJson = (schema: SchemaAST.AST, given: unknown, folder: string, name = ""): Rewritten => {
   const ast = encodedOf(schema)
+  const json = withoutWrapper(given)
   if (ast._tag === "Union") return rewriteUnion(ast, json, folder, name)
   if (ast._tag === "Objects") {
     if (!isObject(json)) return unchanged(json)

@@ -3,7 +3,7 @@
  * strict for peers, the ledger and L1. A schema says by the annotation `typedAs` if it is an amount of wei, an
  * address, a URL, a peer, a size, gas under another name, or a text that must stay as it is.
  */
-import { Result, Schema, type SchemaAST } from "effect"
+import { Duration, Redacted, Result, Schema, type SchemaAST } from "effect"
 import { getAddress } from "viem/utils"
 import { decimalCauses, parseDecimal } from "../../domain/Decimal.ts"
 import { amountForm, parseAmount } from "../../domain/Ether.ts"
@@ -29,6 +29,19 @@ export const annotationOf = (ast: SchemaAST.AST, name: string): unknown =>
 
 export const hasCheck = (ast: SchemaAST.AST, name: string): boolean =>
   ast.checks?.some(({ annotations }) => annotations?.representation?.id === `effect/schema/${name}`) ?? false
+
+/** A program may pass a `Redacted` or a `Duration` where a person types a text. */
+export const withoutWrapper = (value: unknown): unknown => {
+  if (Redacted.isRedacted(value)) return Redacted.value(value)
+  if (!Duration.isDuration(value)) return value
+  if (!Duration.isFinite(value)) return "Infinity"
+  const millis = Duration.toMillis(value)
+  return Number.isSafeInteger(millis) ? `${millis} millis` : `${Duration.toNanosUnsafe(value)} nanos`
+}
+
+/** Whether a text must have a unit of ether, or may have one. */
+export const isAmount = (ast: SchemaAST.AST): boolean =>
+  annotationOf(ast, "typedAs") === "wei" || String(annotationOf(ast, "expected")).startsWith("an amount with its unit")
 
 const wei = (value: unknown): Rewritten =>
   // JSON rounds large numbers, and a small one is hardly meant as wei.
@@ -104,6 +117,7 @@ const text = (typed: string, folder: string): Result.Result<string, string> => {
  * @param name of its field or flag. Only gas takes a multiple such as "5M": elsewhere that may mean minutes or MiB.
  */
 export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string, name: string): Rewritten => {
+  if (typeof value === "bigint") return rewriteValue(ast, isAmount(ast) ? `${value} wei` : String(value), folder, name)
   const typedAs = annotationOf(ast, "typedAs")
   if (typedAs === "verbatim" || value === undefined) return Result.succeed(value)
   if (typedAs === "wei") return wei(value)

@@ -13,6 +13,7 @@ import { randomBytes } from "node:crypto"
 import type { AddressInfo, Socket as TcpSocket } from "node:net"
 import { connect, type ConnectionOptions, createServer, type TLSSocket } from "node:tls"
 import { listenCure, listenExitCode, listenProblem } from "../../domain/ListenFault.ts"
+import { GivenSecrets } from "../config/GivenSecrets.ts"
 import { field } from "../config/ConfigurationFields.ts"
 import { parseKey, type PrivateFileUnusable, PrivateFileUnusable as Unusable, readPrivateFile, writePrivateFile } from "../config/PrivateFile.ts"
 
@@ -65,6 +66,7 @@ export const makeSecret = (path: string): Effect.Effect<Secret, PrivateFileUnusa
 /** Reads a secret that the program makes itself. Makes a new one if the file is missing, or empty as after a power cut. */
 export const provideSecret = Effect.fnUntraced(function*(path: string) {
   const fs = yield* FileSystem.FileSystem
+  if ((yield* GivenSecrets).has(path)) return yield* readSecret(path)
   if (!(yield* Effect.orElseSucceed(fs.exists(path), () => false))) return yield* makeSecret(path)
   const text = yield* readPrivateFile(path)
   if (Redacted.value(text) !== "") return yield* secretIn(path, text, "Delete the file, and the next start makes a new one.")

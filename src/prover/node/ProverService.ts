@@ -2,11 +2,20 @@
  * What a program sees of a node that runs in its own process.
  */
 import { Effect, Option, Predicate, Stream } from "effect"
+import type { Condition } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { nodeChanges } from "../api/nodeChanges.ts"
-import type { ActiveAlarm, EarningsSection, StateChange } from "../api/NodeState.ts"
+import type { ActiveAlarm as AlarmSchema, EarningsSection, StateChange } from "../api/NodeState.ts"
 import { type ProverStatus, sections, statusOf, type Views } from "../api/sections.ts"
 import type { KeptViews } from "./KeptViews.ts"
+
+/** The codes of `docs/reference/conditions.md`. */
+export type AlarmCode = Condition["_tag"]
+
+/** A condition that needs the operator. A host of a newer version may report a code that this version lacks. */
+export type ActiveAlarm = Omit<typeof AlarmSchema.Type, "code"> & { readonly code: AlarmCode | (string & {}) }
+
+export type Earnings = typeof EarningsSection.Type
 
 /**
  * A running node. Amounts are wei, and times are milliseconds since 1970. After the node has stopped, `status`,
@@ -18,9 +27,9 @@ export interface ProverService<E> {
   /** What the node knows and does now, as in `lignum status`. A section is `null` until its roles have answered. */
   readonly status: Effect.Effect<ProverStatus, E>
   /** The conditions that need the operator, oldest first. `docs/reference/conditions.md` explains each code. */
-  readonly alarms: Effect.Effect<ReadonlyArray<typeof ActiveAlarm.Type>, E>
+  readonly alarms: Effect.Effect<ReadonlyArray<ActiveAlarm>, E>
   /** The node's money on L1. After the start, it waits until the node has read L1, however long that takes. */
-  readonly earnings: Effect.Effect<typeof EarningsSection.Type, E>
+  readonly earnings: Effect.Effect<Earnings, E>
   /**
    * The events of the HTTP API. The first is `state`, with the whole status. Each later one is named after the section
    * that it replaces, except for `forest`, which has the new blocks, proofs and updates. A section changes at most four

@@ -16,7 +16,7 @@ import { FeeController } from "../roles/fees/FeeController.ts"
 import { TreePlanner } from "../roles/planner/TreePlanner.ts"
 import { serveRole } from "../rpc/RoleService.ts"
 import type { RoleTransport } from "../rpc/RoleTransport.ts"
-import { type AuditorState, OfferFailed, type PlannerState, type PublicCalls, PublicRpcs, type WatcherState } from "./PublicRpcs.ts"
+import { type AuditorState, HistoryRpcs, OfferFailed, type PlannerState, type PublicCalls, PublicRpcs, type WatcherState } from "./PublicRpcs.ts"
 
 const forestProof = ({ id, statement: { from, leaves, to }, system }: Proof): ForestProof => {
   return { id, from: from.number, to: to.number, system, provers: leaves.map(({ prover }) => prover) }
@@ -72,6 +72,7 @@ export const answerWith = ({ changes, clients }: KeptViews): PublicCalls => {
       const request = { blocks, proverGas: ProverGas.make(proverGas) }
       return Effect.flatMap(clients, (all) => Context.get(all, FeeController).quote(request))
     },
+    history: (question) => Effect.flatMap(clients, (all) => Context.get(all, RewardAuditor).history(question)),
     claim: () => Effect.flatMap(clients, (all) => Context.get(all, RewardAuditor).claim())
   }
 }
@@ -80,6 +81,7 @@ const Answers = Context.Service<PublicCalls>("lignum/PublicAnswers")
 
 /** Serves the public calls on the transport until the scope closes. */
 export const servePublic = (views: KeptViews): Effect.Effect<void, never, RoleTransport | Scope.Scope> => {
-  const server = Layer.build(serveRole("public-v1", PublicRpcs, Answers))
+  const first = serveRole("public-v1", PublicRpcs, Answers)
+  const server = Layer.build(Layer.merge(first, serveRole("public-v2", HistoryRpcs, Answers)))
   return Effect.asVoid(Effect.provideService(server, Answers, answerWith(views)))
 }

@@ -10,6 +10,7 @@ import { loadFile } from "../../proofs/ProofFiles.ts"
 import { ProofInvalid } from "../../proofs/ProofSystem.ts"
 import type { PriceSection, SettlingSection, WorkSection } from "../api/NodeState.ts"
 import { maxMessageBytes } from "../gossip/Messages.ts"
+import { type CursorRefused, eventsAfter, type HistoryGone, type SettlementEvent } from "./History.ts"
 import { type AuditorState, type OfferFailed, type PlannerState, type PublicCalls, QuoteRequest, type WatcherState } from "./PublicRpcs.ts"
 
 /** The node has stopped, or could not be reached in time. A claim or an offer may still have reached it. */
@@ -34,6 +35,10 @@ export interface Role<State> {
   readonly changes: Stream.Stream<State, NodeLost>
 }
 
+export type PoolState = typeof WorkSection.Type
+export type FeeState = typeof PriceSection.Type
+export type SettlerState = typeof SettlingSection.Type
+
 /** Reads L1: the last settled block, the checkpoints that wait for proofs, and the newest updates. */
 export class CheckpointWatcher extends Context.Service<CheckpointWatcher, Role<typeof WatcherState.Type>>()(
   "lignum/prover/CheckpointWatcher"
@@ -51,9 +56,9 @@ interface Planning extends Role<typeof PlannerState.Type> {
 export class TreePlanner extends Context.Service<TreePlanner, Planning>()("lignum/prover/TreePlanner") {}
 
 /** Has the proofs made: the proving hosts, and what each of them works on. */
-export class ProverPool extends Context.Service<ProverPool, Role<typeof WorkSection.Type>>()("lignum/prover/ProverPool") {}
+export class ProverPool extends Context.Service<ProverPool, Role<PoolState>>()("lignum/prover/ProverPool") {}
 
-interface Pricing extends Role<typeof PriceSection.Type> {
+interface Pricing extends Role<FeeState> {
   /** A transaction's fee, and the cap to sign so that the transaction stays valid for some blocks. */
   readonly quote: (request: typeof QuoteRequest.Type) => Effect.Effect<Quote, QuoteRefused | NodeLost>
 }
@@ -62,7 +67,7 @@ interface Pricing extends Role<typeof PriceSection.Type> {
 export class FeeController extends Context.Service<FeeController, Pricing>()("lignum/prover/FeeController") {}
 
 /** Submits state updates to L1, in the race or in the node's turn. */
-export class Settler extends Context.Service<Settler, Role<typeof SettlingSection.Type>>()("lignum/prover/Settler") {}
+export class Settler extends Context.Service<Settler, Role<SettlerState>>()("lignum/prover/Settler") {}
 
 interface Auditing extends Role<typeof AuditorState.Type> {
   /**
@@ -79,6 +84,19 @@ export class RewardAuditor extends Context.Service<RewardAuditor, Auditing>()("l
 /** The six roles of one node. */
 export type NodeRoles = CheckpointWatcher | TreePlanner | ProverPool | FeeController | Settler | RewardAuditor
 
+interface Following {
+  /**
+   * Each update of the rollup, and each credit of the node's account, in L1's order. A slow reader misses nothing. The
+   * stream ends only with an error.
+   *
+   * @param cursor that of the last event which the program has handled. Default: begin with L1's newest 64 blocks
+   */
+  readonly events: (cursor?: string) => Stream.Stream<SettlementEvent, HistoryGone | CursorRefused | NodeLost>
+}
+
+/** Tells a program what L1 has settled and credited, and when that is final. */
+export class Settlements extends Context.Service<Settlements, Following>()("lignum/prover/Settlements") {}
+
 /** The way to a node. `call` and `follow` decide what happens to a use of `calls` when the node goes away. */
 export interface Line {
   readonly calls: PublicCalls
@@ -87,7 +105,7 @@ export interface Line {
 }
 
 /** Makes the services of the node at the end of a line. */
-export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRoles> => {
+export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRoles | Settlements> => {
   const roleOf = <State>(changes: Stream.Stream<State>): Role<State> => ({
     state: call(Effect.map(Stream.runHead(changes), Option.getOrThrow)),
     // After a lost connection, the stream begins with a state that the reader may have.
@@ -112,6 +130,7 @@ export const rolesOver = ({ call, calls, follow }: Line): Context.Context<NodeRo
     Context.make(ProverPool, roleOf(calls.poolChanges())),
     Context.make(FeeController, { ...roleOf(calls.feeChanges()), quote }),
     Context.make(Settler, roleOf(calls.settlerChanges())),
+    Context.make(Settlements, { events: (cursor) => eventsAfter((asked) => call(calls.history(asked)), cursor) }),
     Context.make(RewardAuditor, { ...roleOf(calls.auditorChanges()), claim: call(calls.claim()) })
   )
 }

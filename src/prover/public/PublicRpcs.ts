@@ -14,24 +14,28 @@ import { ProofInvalid } from "../../proofs/ProofSystem.ts"
 import { ChainSection, EarningsSection, Forest, ForestProof, PriceSection, SettlingSection, WorkSection } from "../api/NodeState.ts"
 import { Deadline } from "../rpc/Deadline.ts"
 import type { RoleShape } from "../rpc/RoleService.ts"
+import { historyRpc } from "./History.ts"
 
 export const WatcherState = Schema.Struct({
   ...Struct.pick(ChainSection.fields, ["tip", "settledHeight", "l1Block", "checkpoints", "waiting"]),
   /** The newest state updates, oldest first. */
   updates: Forest.fields.updates
 })
+export type WatcherState = typeof WatcherState.Type
 
 export const PlannerState = Schema.Struct({
   ...Struct.pick(ChainSection.fields, ["head", "provenTo", "tip"]),
   /** The proofs of the heaviest tree from the tip on, for as many blocks as fit into one update. */
   heaviest: Schema.Array(ForestProof)
 })
+export type PlannerState = typeof PlannerState.Type
 
 export const AuditorState = Schema.Struct({
   /** The L1 account that is registered and paid. */
   account: Address,
   ...EarningsSection.fields
 })
+export type AuditorState = typeof AuditorState.Type
 
 export const QuoteRequest = Schema.Struct({
   /** The transaction's prover gas, below 2^32. */
@@ -66,5 +70,8 @@ export const PublicRpcs = RpcGroup.make(
   Rpc.make("claim")
 ).annotateRpcs(Deadline, Duration.infinity)
 
+/** The second group, which came with the history. The same rules hold for it. */
+export const HistoryRpcs = RpcGroup.make(Rpc.make("hello").annotate(Deadline, Duration.infinity), historyRpc)
+
 /** The calls as methods, of a node or of its client. */
-export type PublicCalls = RoleShape<typeof PublicRpcs>
+export type PublicCalls = RoleShape<typeof PublicRpcs> & RoleShape<typeof HistoryRpcs>

@@ -13,7 +13,7 @@ import { retry, type RetryOptions, retryStream } from "../../platform/telemetry/
 import { isLost } from "../rpc/RoleService.ts"
 import { RoleTransport } from "../rpc/RoleTransport.ts"
 import { type Line, NodeLost } from "./PublicRoles.ts"
-import { type PublicCalls, PublicRpcs } from "./PublicRpcs.ts"
+import { HistoryRpcs, type PublicCalls, PublicRpcs } from "./PublicRpcs.ts"
 
 /** How long a tool waits for its node by default. A cluster needs less to replace a host, also a frozen one. */
 export const usualPatience: Duration.Duration = Duration.minutes(1)
@@ -76,7 +76,8 @@ const attempt = <A, E, Broken>(
 export const openLine = Effect.fnUntraced(function*(
   patience: Duration.Duration
 ): Effect.fn.Return<Line, SecretRefused | NodeLost, RoleTransport | Scope.Scope> {
-  const protocol = yield* (yield* RoleTransport).connect("public-v1")
+  const { connect } = yield* RoleTransport
+  const protocol = yield* connect("public-v1")
   const client = yield* Effect.provideService(RpcClient.make(PublicRpcs), RpcClient.Protocol, protocol)
   // `call` and `follow` handle the client's own errors.
   const calls = client as unknown as PublicCalls
@@ -84,8 +85,15 @@ export const openLine = Effect.fnUntraced(function*(
 
   // Later, another secret may mean that another process has the address of a host that is gone.
   const reach = patiently(attempt(calls.hello(), notAnswered), patience)
+  // An older node lacks the second group, which must not concern a tool that does not use it.
+  const history = Effect.fnUntraced(function*(question: Parameters<PublicCalls["history"]>[0]) {
+    const line = yield* connect("public-v2")
+    const second = yield* Effect.provideService(RpcClient.make(HistoryRpcs), RpcClient.Protocol, line)
+    yield* patiently(attempt(second.hello(), notAnswered), patience)
+    return yield* second.history(question)
+  }, Effect.scoped)
   return {
-    calls,
+    calls: { ...calls, history: history as PublicCalls["history"] },
     call: <A, E>(call: Effect.Effect<A, E>) => {
       return retry(Effect.andThen(reach, attempt(call, notAnswered)), again) as Effect.Effect<A, E | NodeLost>
     },

@@ -20,7 +20,7 @@ export type RoleName = (typeof roleNames)[number]
 /**
  * The services of the transport: the roles, the node as a whole, its jobs, the messages between a cluster's hosts, and the calls of tools.
  */
-export const serviceNames = [...roleNames, "node", "jobs", "cluster", "public-v1"] as const
+export const serviceNames = [...roleNames, "node", "jobs", "cluster", "public-v1", "public-v2"] as const
 
 export type ServiceName = (typeof serviceNames)[number]
 

@@ -24,7 +24,9 @@ import {
   type Secret
 } from "../../platform/net/SecureSocket.ts"
 
-const protocolFor = (service: ServiceName): string => service === "public-v1" ? publicProtocol(1) : protocolOf(service)
+const protocolFor = (service: ServiceName): string => {
+  return service.startsWith("public-v") ? publicProtocol(Number(service.slice("public-v".length))) : protocolOf(service)
+}
 
 const serviceOf = (protocol: string): ServiceName | undefined => serviceNames.find((service) => protocolFor(service) === protocol)
 

@@ -16,6 +16,7 @@ import { lignumHere } from "../../cli/lignum.ts"
 import { commandManifest, enterOperatorFolder, writtenConfig } from "../../cli/operatorFolder.ts"
 import { least } from "../../prover/node/configurations.ts"
 import { jsonSchemas } from "./jsonSchemas.ts"
+import { optionTypes } from "./optionTypes.ts"
 import { textOf } from "./pages.ts"
 
 const names = Object.keys(jsonSchemas)
@@ -61,6 +62,8 @@ describe.each(names)("schemas/%s.schema.json", (name) => {
     expect(await read(name, named)).toEqual(await read(name, samples[name]))
   })
 })
+
+it("schemas/options.d.ts is current", () => expect(optionTypes).toMatchFileSnapshot("../../../schemas/options.d.ts"))
 
 it.each([
   ["prover", "examples/*/node.json"],

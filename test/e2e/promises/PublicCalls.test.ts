@@ -1,5 +1,5 @@
 /**
- * Version 1 of the public calls keeps its form on the wire, because released tools depend on it. `public-v1.txt` lists
+ * Each version of the public calls keeps its form on the wire, because released tools depend on it. `public-vN.txt` lists
  * each value of each call. An answer may gain an optional field: add its line by hand, and never change another one.
  * `test/prover/public/connectToNode.slow.test.ts` pins the protocol's name and the lines around these values.
  */
@@ -8,7 +8,7 @@ import { Option, Schema, SchemaAST } from "effect"
 import { RpcSchema } from "effect/rpc"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { PublicRpcs } from "../../../src/prover/public/PublicRpcs.ts"
+import { HistoryRpcs, PublicRpcs } from "../../../src/prover/public/PublicRpcs.ts"
 
 const isNested = (ast) => ast._tag === "Objects" || ast._tag === "Arrays"
 
@@ -32,7 +32,7 @@ const linesOf = (path, ast) => {
 
 const onWire = (path, schema) => linesOf(path, SchemaAST.toEncoded(Schema.toCodecJson(schema).ast))
 
-const present = new Set([...PublicRpcs.requests].flatMap(([name, { errorSchema, payloadSchema, successSchema }]) => {
+const linesOfGroup = (group) => new Set([...group.requests].flatMap(([name, { errorSchema, payloadSchema, successSchema }]) => {
   const stream = Option.getOrUndefined(RpcSchema.getStreamSchemas(successSchema))
   return [
     ...onWire(`${name} request`, payloadSchema),
@@ -41,9 +41,10 @@ const present = new Set([...PublicRpcs.requests].flatMap(([name, { errorSchema, 
   ]
 }))
 
-it("ND-2: the public calls of version 1 have the form that was released", () => {
-  const pinned = readFileSync(join(import.meta.dirname, "public-v1.txt"), "utf8").trim().split(/\r?\n/)
+it.each([[1, PublicRpcs], [2, HistoryRpcs]])("ND-2: the public calls of version %d have the form that was released", (version, group) => {
+  const present = linesOfGroup(group)
+  const pinned = readFileSync(join(import.meta.dirname, `public-v${version}.txt`), "utf8").trim().split(/\r?\n/)
   assert.deepStrictEqual(pinned.filter((line) => !present.has(line)), [], "released tools need these")
   const added = [...present].filter((line) => !pinned.includes(line))
-  assert.deepStrictEqual(added, [], "only an optional field of an answer may be added to public-v1.txt")
+  assert.deepStrictEqual(added, [], `only an optional field of an answer may be added to public-v${version}.txt`)
 })

@@ -2,13 +2,21 @@
 /** The public roles of real nodes. `test/laboratory/PublicRoles.slow.test.ts` has what needs a rollup that works. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Context, Effect, Fiber, Layer, Redacted, Stream } from "effect"
+import { Context, Duration, Effect, Fiber, Layer, Redacted, Stream } from "effect"
 import { once } from "node:events"
+import { existsSync } from "node:fs"
 import { createInterface } from "node:readline"
 import { connect as connectTls } from "node:tls"
+import { privateKeyToAddress } from "viem/accounts"
+import { l1Accounts } from "../../../src/devnet/Chain.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { listen, makeSecret, protocolOf } from "../../../src/platform/net/SecureSocket.ts"
 import { ConfigurationUnusable, connectToNode, NodeLost, RewardAuditor, runHost, SecretRefused, Settler, TreePlanner } from "../../../src/prover/index.ts"
+import { Prover, Settlements } from "../../../src/prover/index.ts"
+import { PublicRpcs } from "../../../src/prover/public/PublicRpcs.ts"
+import { serveRole } from "../../../src/prover/rpc/RoleService.ts"
+import { RoleTransport } from "../../../src/prover/rpc/RoleTransport.ts"
+import { listening } from "../../../src/prover/rpc/SocketTransport.ts"
 import { freshDatabase, Postgres } from "../../support/postgres.ts"
 import { until } from "../../support/until.ts"
 import { loopback, quietly } from "../cluster/hosts.ts"
@@ -71,6 +79,52 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       }
     }))
 
+  it.effect("works with a node that lacks the history, and is told so when it asks for events", () =>
+    Effect.gen(function*() {
+      const { rpc, secret } = yield* withRpc
+      const node = yield* listening({ secret, at: loopback })
+      const first = serveRole("public-v1", PublicRpcs, Context.Service("test/Answers"))
+      const answers = Layer.succeed(Context.Service("test/Answers"), { hello: () => Effect.void, claim: () => Effect.void })
+      yield* Layer.build(Layer.provide(first, [answers, Layer.succeed(RoleTransport, node.transport)]))
+      const tool = yield* Layer.build(connectToNode({ ...rpc, ...node.address, patience: "2 seconds" }))
+      yield* Context.get(tool, RewardAuditor).claim
+      assert.instanceOf(yield* Effect.flip(Stream.runDrain(Context.get(tool, Settlements).events())), NodeLost)
+    }))
+
+  it.effect("and a node take durations, bigints and redacted secrets, and no error shows a secret", () =>
+    Effect.gen(function*() {
+      const { at, config, rpc: { host, port }, secret: bytes } = yield* withRpc
+      const secret = Redacted.make(Buffer.from(Redacted.value(bytes)).toString("hex"))
+      const l1 = { addressesFile: config.l1.addressesFile, url: Redacted.make(config.l1.url), key: l1Accounts.proverKey }
+      const settling = { ...config.settling, patience: Duration.minutes(3), maxFeePerGas: 5_000_000_000n }
+      const given = { ...config, l1, settling, rpc: { host, port, secret }, api: { port: 0, token: secret } }
+      const node = yield* start(given)
+      assert.strictEqual(node.get(Prover).account, privateKeyToAddress(Redacted.value(l1Accounts.proverKey)))
+      assert.isFalse(existsSync(at("data/api.token")))
+      const tool = yield* Layer.build(connectToNode({ port, secret, patience: Duration.seconds(30) }))
+      assert.strictEqual((yield* Context.get(tool, Settler).state).phase, "idle")
+      yield* node.stop
+
+      const hidden = Redacted.make("ftp://hunter2")
+      const mistakes = [
+        [{ l1: { ...l1, key: hidden } }, /l1\.key: it has no private key/],
+        [{ l1: { ...l1, key: "hunter2" } }, /l1\.key/],
+        [{ l1: { ...l1, key: hidden, keyFile: config.l1.keyFile } }, /l1\.key/],
+        [{ l1: { ...l1, url: hidden } }, /l1\.url/],
+        [{ rpc: { host, port, secret: hidden } }, /rpc\.secret: it has no valid secret/],
+        [{ api: { port: 0, token: Redacted.make("") } }, /api\.token: it has no valid secret/],
+        [{ cluster: { database: hidden, listen: loopback } }, /cluster\.database/],
+        [{ settling: { ...settling, patience: Duration.infinity } }, /patience: .*a finite duration/],
+        [{ settling: { ...settling, patience: Duration.seconds(-1) } }, /patience: .*negative/],
+        [{ settling: { ...settling, maxFeePerGas: -1n } }, /maxFeePerGas: .*negative/]
+      ]
+      for (const [changes, expected] of mistakes) {
+        const { message } = yield* Effect.flip(Effect.scoped(start({ ...given, ...changes })))
+        assert.match(message, expected)
+        assert.notInclude(message, "hunter2")
+      }
+    }))
+
   it.effect("that was built for version 1 of the public calls is understood", () =>
     Effect.gen(function*() {
       const { config, rpc: { host, port }, secret } = yield* withRpc
@@ -111,7 +165,7 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       yield* first.stop
 
       const claiming = yield* Effect.forkChild(Context.get(tool, RewardAuditor).claim)
-      const second = { database, name: "second", roles: ["control"], l1: { keyFile: config.l1.keyFile } }
+      const second = { database, name: "second", roles: ["control"], l1: { key: l1Accounts.proverKey } }
       yield* Effect.forkScoped(runHost(second, { proofSystem }))
       yield* until("the second host takes the claim", () => claiming.pollUnsafe())
       yield* Fiber.join(claiming)

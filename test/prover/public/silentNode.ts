@@ -23,8 +23,8 @@ export const silentNode = Effect.gen(function*() {
 })
 
 /** Starts a node. Returns its services, and what stops it. */
-export const start = Effect.fnUntraced(function*(config) {
+export const start = Effect.fnUntraced(function*(config, system = proofSystem) {
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const services = yield* Scope.provide(Layer.build(Prover.layer(config, { proofSystem })), scope)
+  const services = yield* Scope.provide(Layer.build(Prover.layer(config, { proofSystem: system })), scope)
   return { get: (service) => Context.get(services, service), stop: Scope.close(scope, Exit.void) }
 })

@@ -11,10 +11,17 @@ type IsFinal = (block: number, head: number) => Effect.Effect<boolean>
 /** L1 finalizes once in 6.4 minutes, and providers count requests. */
 const askedEvery = "2 minutes"
 
-export const makeIsFinal = Effect.fnUntraced(function*(l1: L1["Service"]): Effect.fn.Return<IsFinal> {
-  const isDeep = (block: number, head: number): boolean => block <= head - replaceable
-  if (l1.isDevelopment === true || l1.finalized === undefined) return (block, head) => Effect.succeed(isDeep(block, head))
+/** Returns the newest block that L1 cannot drop, as of a head. It is negative if none is known. */
+type FinalBlock = (head: number) => Effect.Effect<number>
+
+export const makeFinalBlock = Effect.fnUntraced(function*(l1: L1["Service"]): Effect.fn.Return<FinalBlock> {
+  if (l1.isDevelopment === true || l1.finalized === undefined) return (head) => Effect.succeed(head - replaceable)
   const finalized = yield* Effect.cachedWithTTL(Effect.orElseSucceed(l1.finalized, () => -1), askedEvery)
   // A view that is behind the finalized block may be of a fork that has lost.
-  return (block, head) => isDeep(block, head) ? Effect.map(finalized, (final) => block <= final && final <= head) : Effect.succeed(false)
+  return (head) => Effect.map(finalized, (final) => final <= head ? Math.min(final, head - replaceable) : -1)
 })
+
+export const makeIsFinal = (l1: L1["Service"]): Effect.Effect<IsFinal> =>
+  Effect.map(makeFinalBlock(l1), (finalBlock) => (block, head) => {
+    return block > head - replaceable ? Effect.succeed(false) : Effect.map(finalBlock(head), (final) => block <= final)
+  })

@@ -22,6 +22,8 @@ import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 import { paidBlocks } from "./DeedAudit.ts"
 import { makeDeedCheck } from "./DeedCheck.ts"
 import { makeIsFinal } from "./Finality.ts"
+import { makeHistory } from "./HistoryPages.ts"
+import { historyRpc } from "../../public/History.ts"
 import { watchFund } from "./FundWatch.ts"
 import { type Failure, makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
@@ -97,6 +99,7 @@ export class AuditReport extends Schema.Class<AuditReport>("lignum/AuditReport")
 export const RewardAuditorRpcs = RpcGroup.make(
   /** Claims this node's credit as soon as L1 allows it, however small it is. */
   Rpc.make("claim"),
+  historyRpc,
   /** The current report, then every change. */
   Rpc.make("changes", { success: AuditReport, stream: true })
 )
@@ -274,6 +277,7 @@ export class RewardAuditor extends Context.Service<RewardAuditor, RoleShape<type
       })))
 
       return RewardAuditor.of({
+        history: yield* makeHistory(l1, rollup),
         claim: () => Effect.andThen(Effect.sync(() => isAsked = true), wakeup.ring),
         changes: () => SubscriptionRef.changes(report).pipe(Stream.filter((one) => one !== undefined))
       })

@@ -1,0 +1,143 @@
+/**
+ * The history of a node's settlements and credits: the pages in which the node reads it from L1, and the events that a
+ * program makes of them. The node stores nothing for a reader, so any host can answer, at any time.
+ *
+ * A block number would not do as a cursor: after a reorganisation, L1 no longer shows what the reader was told. So the
+ * cursor also has the entries that are not final yet, and each page is compared with them.
+ *
+ * Example: a reader stops after the settlement of blocks 1 to 4 was `new`. L1 replaces that block, and includes the
+ * update again. From its cursor, the reader gets the first one as `withdrawn`, and the second as `new`, then `final`.
+ */
+import { Duration, Effect, Option, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Address, BlockHash, Bytes32, TransactionHash } from "../../domain/Hash.ts"
+import { Deadline } from "../rpc/Deadline.ts"
+
+const Natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
+
+const onL1 = { l1Block: Natural, l1BlockHash: Bytes32 }
+
+/** An update by any prover. It has settled the rollup's blocks from `firstBlock` to `lastBlock`. */
+const Settlement = Schema.TaggedStruct("Settlement", {
+  ...onL1,
+  transaction: TransactionHash,
+  firstBlock: Natural,
+  lastBlock: Natural,
+  lastBlockHash: BlockHash,
+  submitter: Address
+})
+
+/** All that one L1 block has credited to the node's account, in wei. */
+const Credit = Schema.TaggedStruct("Credit", {
+  ...onL1,
+  /** Without refunds of gas. */
+  earned: Schema.BigIntFromString,
+  refunded: Schema.BigIntFromString,
+  /** False if the block has too many logs to read. Both amounts are then 0, and the credit is unknown. */
+  isComplete: Schema.Boolean
+})
+
+export const Entry = Schema.Union([Settlement, Credit])
+export type Entry = typeof Entry.Type
+
+/** A transaction that L1 includes again in another block gives another entry. */
+export const idOf = (entry: Entry): string => {
+  return `${entry.l1BlockHash} ${entry._tag === "Settlement" ? entry.lastBlock : "credit"}`
+}
+
+/** Where a reader is. */
+const Place = Schema.Struct({
+  /** Names the chain, the rollup and the account. */
+  subject: Schema.String,
+  /** The first L1 block that the reader has not finished. */
+  from: Natural,
+  /** The entries that it knows, and that are not final yet. */
+  open: Schema.Array(Entry)
+})
+
+export const Page = Schema.Struct({
+  subject: Schema.String,
+  from: Natural,
+  /** From that block on, in L1's order. */
+  entries: Schema.Array(Entry),
+  /** The open entries whose blocks L1 has replaced. */
+  withdrawn: Schema.Array(Entry),
+  /** The page's last block that L1 cannot replace. It may be before `from`. */
+  final: Schema.Int,
+  /** The hash of the node's newest L1 block, if the page reaches it. */
+  head: Schema.NullOr(Bytes32)
+})
+export type Page = typeof Page.Type
+
+/** The node's L1 providers no longer have the logs that follow a cursor. */
+export class HistoryGone extends Schema.TaggedError<HistoryGone>()("HistoryGone", { l1Block: Schema.Int }) {
+  override get message(): string {
+    return `the node's L1 providers lack the logs from block ${this.l1Block} on: ` +
+      "give the node a provider that keeps older logs, or start without a cursor, and miss those events"
+  }
+}
+
+/** A cursor is damaged, or belongs to another chain, rollup or account. */
+export class CursorRefused extends Schema.TaggedError<CursorRefused>()("CursorRefused", { reason: Schema.String }) {
+  override get message(): string {
+    return `cannot continue from this cursor, because ${this.reason}: pass the \`cursor\` of this node's event, or none`
+  }
+}
+
+/** Without a place, the page begins with L1's recent blocks. The call waits while the node's newest block is `head`. */
+export const historyRpc = Rpc.make("history", {
+  payload: { place: Schema.NullOr(Place), head: Schema.NullOr(Bytes32) },
+  success: Page,
+  error: Schema.Union([HistoryGone, CursorRefused])
+}).annotate(Deadline, Duration.infinity)
+
+export type Question = Rpc.Payload<typeof historyRpc>
+
+/** What L1 has done with a settlement or a credit. */
+export type SettlementEvent = Entry & {
+  /** First `new`, and later either `final`, or `withdrawn` by a reorganisation of L1. */
+  readonly status: "new" | "final" | "withdrawn"
+  /** Store this text together with the event's effect, and pass it to `events` to continue after the event. */
+  readonly cursor: string
+}
+
+/** `done` counts the entries of the block `from` that were final already. */
+const Cursor = Schema.fromJsonString(Schema.Struct({ ...Place.fields, done: Natural }))
+type Cursor = typeof Cursor.Type
+
+const encodeCursor = Schema.encodeSync(Cursor)
+
+/** Returns the events of a page, and the cursor after it. */
+const eventsOf = (page: Page, before: Cursor | null): readonly [ReadonlyArray<SettlementEvent>, Cursor] => {
+  let { done, from } = before ?? { done: 0, from: page.from }
+  const open = new Map(before?.open.map((entry) => [idOf(entry), entry]))
+  const cursor = (): Cursor => ({ subject: page.subject, from, done, open: [...open.values()] })
+  const events: Array<SettlementEvent> = []
+  const tell = (status: SettlementEvent["status"], entry: Entry): void => {
+    if (status === "new") open.set(idOf(entry), entry)
+    else open.delete(idOf(entry))
+    events.push({ ...entry, status, cursor: encodeCursor(cursor()) })
+  }
+  for (const entry of page.withdrawn.toReversed()) tell("withdrawn", entry)
+  for (const entry of page.entries.filter(({ l1Block }, index) => l1Block > from || index >= done)) {
+    if (!open.has(idOf(entry))) tell("new", entry)
+    if (entry.l1Block > page.final) continue
+    done = entry.l1Block === from ? done + 1 : 1
+    from = entry.l1Block
+    tell("final", entry)
+  }
+  return [events, page.final < from ? cursor() : { ...cursor(), from: page.final + 1, done: 0 }]
+}
+
+export const eventsAfter = <E>(
+  read: (question: Question) => Effect.Effect<Page, E>,
+  text: string | undefined
+): Stream.Stream<SettlementEvent, CursorRefused | E> => {
+  const place = text === undefined ? null : Option.getOrUndefined(Schema.decodeUnknownOption(Cursor)(text))
+  if (place === undefined) return Stream.fail(new CursorRefused({ reason: "it is damaged" }))
+  return Stream.paginate({ place, head: null as Page["head"] }, (question) =>
+    Effect.map(read(question), (page) => {
+      const [events, next] = eventsOf(page, question.place)
+      return [events, Option.some({ place: next, head: page.head })] as const
+    }))
+}

@@ -1,0 +1,162 @@
+// @module-tag realtime
+/** The stream of settlements, from real nodes on real contracts. The verifier is a STAND-IN, and the test plays the provers. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, Layer, Redacted, Stream } from "effect"
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { DatabaseSync } from "node:sqlite"
+import { privateKeyToAddress } from "viem/accounts"
+import { l1Accounts } from "../../../src/devnet/Chain.ts"
+import { toHex32 } from "../../../src/domain/Hash.ts"
+import { HistoryGone, runHost, Settlements } from "../../../src/prover/index.ts"
+import { prunedAnswers, startPrunedProvider } from "../../chains/l1/prunedProvider.ts"
+import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
+import { blocksIn, textOf } from "../../e2e/documents/pages.ts"
+import { guideShell, temporaryFolder } from "../../e2e/examples/guideShell.ts"
+import { hashAndProver, systemOf } from "../../laboratory/testKit.ts"
+import { playedRollup } from "../../rollup/watch/playedRollup.ts"
+import { freshDatabase, Postgres } from "../../support/postgres.ts"
+import { until } from "../../support/until.ts"
+import { loopback, quietly } from "../cluster/hosts.ts"
+import { start } from "./silentNode.ts"
+
+const wait = (action) => Effect.promise(action)
+const key = l1Accounts.proverKey
+const account = privateKeyToAddress(Redacted.value(key))
+/** The stand-in verifier answers 1 to every call. */
+const proofSystem = systemOf(hashAndProver, { id: "groth16" })
+
+const startRollup = Effect.gen(function*() {
+  const rollup = yield* playedRollup
+  const folder = yield* temporaryFolder
+  const stated = JSON.parse(readFileSync(rollup.file, "utf8"))
+  stated.proofSystems.groth16.verifyingKeys = toHex32(1n)
+  writeFileSync(join(folder, "join.json"), JSON.stringify(stated))
+  const config = (url, data = "data") => {
+    const l1 = { url, key, pollInterval: "200 millis" }
+    return { join: join(folder, "join.json"), data: join(folder, data), l1, proving: { keys: [] }, api: { port: 0 } }
+  }
+  const settle = wait(async () => {
+    await rollup.checkpoint(2)
+    await rollup.settle([rollup.provers[5], account])
+  })
+  return { ...rollup, config, folder, settle, mine: (blocks) => wait(() => rollup.chain.mine({ blocks, interval: 0 })) }
+})
+
+const follow = Effect.fnUntraced(function*(stream) {
+  const seen = []
+  yield* Effect.forkScoped(Stream.runForEach(stream, (event) => Effect.sync(() => seen.push(event))))
+  return seen
+})
+
+const textsOf = (events) => events.map(({ _tag, lastBlock = "", status }) => `${status} ${_tag} ${lastBlock}`.trim())
+
+layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("the stream of settlements", (it) => {
+  it.effect("lets the manual's bot report each settlement once, through a reorganisation, its restart and a failover", () =>
+    Effect.gen(function*() {
+      const { chain, config, folder, l1, mine, settle, vault } = yield* startRollup
+      const database = yield* freshDatabase
+      const first = yield* start({ ...config(l1), cluster: { database, name: "first", listen: loopback } }, proofSystem)
+      mkdirSync(join(folder, "devnet/prover-1"), { recursive: true })
+      writeFileSync(join(folder, "devnet/prover-1/database.url"), Redacted.value(database), { mode: 0o600 })
+      const [{ text }] = blocksIn(textOf("docs/start/settlements.md"))
+      const talkative = text.replace("Stream.filter(", "Stream.tap(({ status }) => Console.log(status)), $&")
+      writeFileSync(join(folder, "bot.mts"), talkative.replace(`"effect"`, `"${import.meta.resolve("effect")}"`))
+      const bot = yield* guideShell("", folder)
+      const reports = (text) => until(`the bot reports "${text}"`, bot.said, { holds: (said) => said.includes(text) })
+
+      yield* Effect.scoped(Effect.gen(function*() {
+        yield* bot.start("node bot.mts")
+        const seen = yield* follow(first.get(Settlements).events())
+        yield* settle
+        yield* until("the first update is new", () => seen.length === 2)
+        // The bot has no cursor yet, so it must begin before that update is 64 blocks old.
+        yield* reports("new")
+        const { transactions: [sent] } = yield* wait(() => chain.getBlock({ includeTransactions: true }))
+        yield* wait(() => chain.request({ method: "anvil_reorg", params: [1, []] }))
+        yield* mine(1)
+        yield* until("it is withdrawn", () => seen.length === 4)
+        yield* wait(() => chain.request({ method: "eth_sendTransaction", params: [{ from: sent.from, to: sent.to, data: sent.input }] }))
+        yield* until("the bot has it as final", Effect.map(mine(1), bot.said), { holds: (said) => said.includes("earned") })
+        yield* until("so has the other reader", () => seen.length === 8)
+        const again = ["new Settlement 2", "new Credit"]
+        assert.deepStrictEqual(textsOf(seen), [...again, "withdrawn Credit", "withdrawn Settlement 2", ...again, "final Settlement 2", "final Credit"])
+      }))
+      yield* settle
+      yield* mine(70)
+      yield* settle
+      yield* bot.start("node bot.mts")
+      yield* reports("blocks 3 to 4")
+      yield* Effect.forkScoped(runHost({ database, name: "second", roles: ["control"], l1: { key } }, { proofSystem }))
+      yield* first.stop
+      yield* settle
+      yield* mine(70)
+      yield* until("the bot has all", () => bot.said().split("earned").length === 5)
+
+      const books = new DatabaseSync(join(folder, "bot.sqlite")).prepare("SELECT text FROM reports").all().map(({ text }) => text)
+      assert.deepStrictEqual(books.filter((line) => line.startsWith("blocks")), [1, 3, 5, 7].map((n) => `blocks ${n} to ${n + 1} are settled`))
+      const credits = yield* wait(() => chain.getContractEvents({ ...vault, eventName: "Credited", args: { account }, fromBlock: 0n }))
+      const earned = books.flatMap((line) => /^earned (\d+)/.exec(line)?.[1] ?? []).reduce((sum, amount) => sum + BigInt(amount), 0n)
+      assert.strictEqual(earned, credits.reduce((sum, { args }) => sum + args.amount, 0n))
+    }).pipe(Effect.scoped, Effect.provide(Postgres.layer)), { tags: ["postgres"] })
+
+  it.effect("neither withdraws nor skips what a provider leaves out, and passes a block with too many credits", () =>
+    Effect.gen(function*() {
+      const { chain, config, l1, mine, settle } = yield* startRollup
+      const provider = yield* startHostileProvider(l1)
+      const node = yield* start(config(provider.url), proofSystem)
+      const seen = yield* follow(node.get(Settlements).events())
+      yield* settle
+      yield* until("the update is new", () => seen.length === 2)
+      let emptied = 0
+      // Only the stream asks for two kinds of logs.
+      const isOfStream = ({ topics }) => topics?.[0]?.length === 2
+      provider.lie("eth_getLogs", ([filter], ask) => isOfStream(filter) ? (emptied++, []) : ask())
+      yield* settle
+      yield* mine(70)
+      yield* until("the node has asked three times", () => emptied >= 3)
+      assert.lengthOf(seen, 2)
+      provider.lie("eth_getLogs", (_, ask) => ask())
+      yield* until("both are final", () => seen.length === 8)
+      assert.deepStrictEqual(textsOf(seen).filter((line) => line.includes("Settlement")), [
+        "new Settlement 2",
+        "final Settlement 2",
+        "new Settlement 4",
+        "final Settlement 4"
+      ])
+
+      const crowded = Number(yield* wait(() => chain.getBlockNumber({ cacheTime: 0 }))) + 3
+      provider.lie("eth_getLogs", ([filter], ask) => {
+        const isTooFull = isOfStream(filter) && Number(filter.fromBlock) <= crowded && crowded <= Number(filter.toBlock)
+        return isTooFull ? Promise.reject(new RpcRefusal("query returned more than 10000 results", -32_005)) : ask()
+      })
+      yield* settle
+      yield* mine(70)
+      yield* until("the crowded block is final", () => seen.length === 12)
+      const passed = seen.slice(8).filter(({ status }) => status === "final")
+      assert.deepStrictEqual(passed.map((event) => [event.l1Block, event.lastBlock ?? event.isComplete]), [[crowded, 6], [crowded, false]])
+    }).pipe(Effect.scoped))
+
+  for (const answer of prunedAnswers) {
+    it.effect(`fails with HistoryGone if the provider answers for the cursor's logs with ${answer}`, () =>
+      Effect.gen(function*() {
+        const { config, l1, mine, settle } = yield* startRollup
+        const node = yield* start(config(l1), proofSystem)
+        yield* settle
+        const seen = yield* follow(node.get(Settlements).events())
+        yield* until("the update is new", () => seen.length === 2)
+        yield* mine(200)
+        yield* until("the update is final", () => seen.length === 4)
+        yield* settle
+        yield* mine(80)
+        yield* until("the second update is final", () => seen.length === 8)
+        yield* node.stop
+        const provider = yield* startPrunedProvider(l1, answer, seen[0].l1Block + 50)
+        const { events } = (yield* start(config(provider.url), proofSystem)).get(Settlements)
+        assert.instanceOf(yield* Effect.flip(Stream.runDrain(events(seen[3].cursor))), HistoryGone)
+        const rest = yield* Stream.runCollect(Stream.take(events(seen[6].cursor), 1))
+        assert.deepStrictEqual(textsOf(rest), textsOf(seen.slice(7)))
+      }).pipe(Effect.scoped))
+  }
+})
