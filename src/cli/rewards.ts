@@ -75,7 +75,9 @@ export const rewards = Command.make(
       kind,
       amount
     }))
-    const { owed } = yield* onL1(readFunds(contracts, prover))
+    const { owed } = yield* Effect.catch(onL1(readFunds(contracts, prover)), ({ message }) => {
+      return Effect.as(Effect.logWarning(`the result lacks what the vault owes: ${message}`), { owed: undefined })
+    })
     if (csv) {
       for (const line of owedLines(owed)) yield* Effect.logWarning(line)
       const costs = yield* onL1(readGasCosts(contracts, [payer, prover], new Set(flat.map(({ transaction }) => transaction))))

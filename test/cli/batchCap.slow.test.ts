@@ -50,4 +50,11 @@ it.live("all three compare the L2's gas limit with the cap, and a deployed rollu
     expect(yield* run(`check source ${config}`)).toMatch(/a batch of 500 million gas.*terms change --block-gas 95000000/)
     yield* run(`terms change --config ${folder}/rollup.json --block-gas 95000000 --from-batch 5`)
     expect(yield* run(`check source ${config}`)).not.toContain("--block-gas")
+
+    // A validator watches the limit, too.
+    yield* setGasLimit(chain, 150_000_000n)
+    const validator = `validator run --join ${folder}/join.json --source ${chain} --l1 ${l1} --data ${folder}/data --port 0`
+    const alarm = /fails the check of gas limit: the chain allows 150 million gas/
+    const { stderr } = yield* Effect.promise(() => lignumHere(validator.split(" "), { until: (log) => alarm.test(log) }))
+    expect(stderr).toMatch(alarm)
   }))

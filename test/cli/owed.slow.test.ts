@@ -1,6 +1,10 @@
 // @module-tag realtime
 import { assert } from "@effect/vitest"
+import { Effect, Schema } from "effect"
 import { parseEther } from "viem"
+import { JoinFile } from "../../src/chains/JoinFile.ts"
+import { L1 } from "../../src/chains/l1/L1.ts"
+import { layerView } from "../../src/chains/l1/view/ViewLayer.ts"
 import { word } from "../rollup/deciding.ts"
 import { deployed } from "../rollup/decisions/deployed.ts"
 import { account } from "../rollup/deploying.ts"
@@ -25,6 +29,9 @@ deployed("RW-9: each statement has what the vault owes, which is exactly what it
     assert.include(lastLine(await run(command, "--json")), { owed })
   }
   assert.include(lastLine(await run("balance", "--json")), { claimable: "0" })
+  const ofNode = Effect.flatMap(L1, (l1) => Effect.flatMap(l1.latest, ({ number }) => l1.owedAt(number)))
+  const deployment = Schema.decodeSync(JoinFile)(its.json("join.json"))
+  assert.strictEqual(`${await Effect.runPromise(Effect.provide(ofNode, layerView({ deployment, url }, account)))}`, owed)
   await send({ ...vault, functionName: "fund", value: 3n * fees })
   assert.include(lastLine(await run("balance", "--json")), { claimable: owed, owed: "0" })
 })
