@@ -14,6 +14,7 @@ import { engines, replay, speed } from "./market/engines.ts"
 import { gas, oneProvider, smallPots, spike } from "./market/gas.ts"
 import { heldRunAmongNodes } from "./market/heldRun.ts"
 import { ledParts } from "./market/led.ts"
+import { longRuns, slowBatchesAmongNodes } from "./market/longRuns.ts"
 import { outlook } from "./market/outlook.ts"
 import type { Part } from "./market/Part.ts"
 import { price } from "./market/price.ts"
@@ -43,6 +44,8 @@ const parts: Readonly<Record<string, Part>> = {
   sharing,
   relay,
   ...ledParts,
+  "led-long": longRuns,
+  "led-slow-batches-nodes": slowBatchesAmongNodes,
   speed,
   engines,
   replay
@@ -61,6 +64,7 @@ const runOnce: ReadonlyArray<string> = [
   "led-chance-books",
   "led-chance-spikes",
   "led-engines",
+  "led-slow-batches-nodes",
   "speed",
   "engines",
   "replay"

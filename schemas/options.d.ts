@@ -461,6 +461,8 @@ export type RollupFields = {
     readonly assignedBlocks?: boolean
     /** Whether provers book runs of blocks, each of which its leader may settle first. Default: false. */
     readonly ledRuns?: boolean
+    /** How long provers wait after a checkpoint for a full update. With `ledRuns`, stating it lets runs grow with `settleWithin`, and `configure` does so. Default: 1.25 times the time of an update's blocks. */
+    readonly patience?: string | Duration.Duration
     /** With `ledRuns`, how long only the leader may settle its run. Default: 1.5 times the provers' patience. */
     readonly leadTime?: string | Duration.Duration
     /** With `ledRuns`, a node books runs only if it proves a usual block within this time, or nearly as fast as the fastest prover. `configure` writes it. Default: a node books at any speed. */

@@ -17,6 +17,7 @@ import { type Part, withoutBar } from "./Part.ts"
 interface KeyFolder {
   readonly maxBlockGas: number
   readonly maxBlocks: number
+  readonly hasShortRuns?: boolean
 }
 
 export const uncapped: KeyFolder = { maxBlockGas: assumedSpeed.maxBlockGas, maxBlocks: 64 }
@@ -27,12 +28,12 @@ export const capped: KeyFolder = { maxBlockGas: evmWitnessCap, maxBlocks: 128 }
 const hostileGas = 1e9
 
 /** A block comes every 2 seconds, with two to four thirds of the mean gas. Three provers share the printed workers. */
-export const busyChain = (usual: Setting, meanGas: number, { maxBlockGas, maxBlocks }: KeyFolder): Setting => {
+export const busyChain = (usual: Setting, meanGas: number, { maxBlockGas, ...limits }: KeyFolder): Setting => {
   const draws = drawsOf(usual.scenario.seed, "gas")
   const gas = Array.from({ length: 1_000 }, (_, height) => Math.round(meanGas * (2 + 2 * draws(height)) / 3))
   const { encodeTime, gasPerSecond, mergeTime } = assumedSpeed
   const speed = { encodeTime, gasPerSecond, maxBlockGas, mergeTime }
-  const setting = configured(usual, true, speed, { maxBlocks, traffic: { blockTime: 2_000, gas } })
+  const setting = configured(usual, true, speed, { ...limits, traffic: { blockTime: 2_000, gas } })
   const workers = Math.ceil(marketOf(setting).sizing!.usual.workers / 3)
   return { ...setting, scenario: { ...setting.scenario, provers: [provers(setting, 3, { ...thrifty, workers })] } }
 }

@@ -2,7 +2,7 @@
  * A chain like Base with the values that `lignum configure` writes: whether its batches settle when proving becomes
  * dearer.
  */
-import { Effect, Schema } from "effect"
+import { Duration, Effect, Schema } from "effect"
 import { ProverPrice } from "../../src/domain/Amount.ts"
 import { usualReserveDays } from "../../src/domain/fees/CostRise.ts"
 import { usualMarket } from "../../src/domain/fees/Liveness.ts"
@@ -19,30 +19,44 @@ import { RollupTerms } from "../../src/rollup/config/RollupTerms.ts"
 import { sizesJson } from "../../src/rollup/config/SizingReview.ts"
 import { workloadOf } from "../../src/rollup/config/Workload.ts"
 import { proposeRise, withRise } from "../../src/rollup/forecast/Reserve.ts"
+import { ledRunFields } from "../../src/rollup/forecast/Runs.ts"
 import { proposeIdle, withIdle } from "../../src/rollup/forecast/VoteTime.ts"
 import { priceForWorkers } from "../../src/rollup/forecast/WorkerPrice.ts"
 import type { Bar } from "../Report.ts"
 import { type Part, withoutBar } from "./Part.ts"
 
-interface Chain {
+export interface Chain {
   readonly traffic: Traffic
   /** The most batches in an update. */
   readonly maxBlocks: number
+  /** Default: an hour. */
+  readonly settleWithin?: string
+  /** Whether the lead follows the length of a run, as in a file without `market.patience` and `market.leaderProofTime`. */
+  readonly hasShortRuns?: boolean
 }
 
-const likeBase: Chain = { traffic: { blockTime: 2_000, gas: [45e6] }, maxBlocks: 64 }
+export const likeBase: Chain = { traffic: { blockTime: 2_000, gas: [45e6] }, maxBlocks: 64 }
+
+/** The chain of `docs/rollup/costs.md`, and the limit of its proof system. */
+export const sampleChain: Chain = { traffic: { blockTime: 2_000, gas: [15e6] }, maxBlocks: 128 }
+export const sampleSpeed: Partial<ProofSpeed> = { maxBlockGas: 95e6 }
 
 const termsOf = (json: object): RollupTerms => withDefaults(2, Schema.decodeUnknownSync(RollupTerms)(json), { ...json, source: {} })
 
 /** The team has answered with the scenario's cost of a worker. Each of three provers has the printed workers. */
 export const configured = (usual: Setting, ledRuns: boolean, speed: Partial<ProofSpeed> = {}, chain: Chain = likeBase): Setting => {
-  const { maxBlocks, traffic } = chain
+  const { hasShortRuns, maxBlocks, settleWithin = "1 hour" } = chain
+  const traffic = { ...chain.traffic, carryOverflow: !hasShortRuns }
   const system = { id: "sp1", merges: true, maxBlocks }
   const { etherPrice, l1: { fork }, provers: [{ costPerHour }] } = usual.scenario
-  const json = { market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ...ledRuns && { ledRuns } }, settleWithin: "1 hour" }
-  const unsized = termsOf({ ...json, blockGas: 2, blockTime: "1 second", checkpointInterval: 1 })
+  const anySizes = { blockGas: 2, blockTime: "1 second", checkpointInterval: 1 }
+  const market = { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 } }
+  const draft = termsOf({ market: { ...market, ledRuns }, settleWithin, ...anySizes })
+  const led = ledRuns && !hasShortRuns ? ledRunFields(workloadOf(draft, traffic, system, speed), draft) : undefined
+  const json = { ...led, market: { ...market, ...ledRuns && { ledRuns }, ...led?.market }, settleWithin }
+  const unsized = termsOf({ ...json, ...anySizes })
   const workload = workloadOf(unsized, traffic, system, speed, fork)
-  const sizes = deriveSizes(workloadOf(unsized, traffic, system, speed), 3_600_000)!
+  const sizes = deriveSizes(workloadOf(unsized, traffic, system, speed), Duration.toMillis(draft.settleWithin!))!
   const sized = termsOf({ ...json, ...sizesJson(sizes) })
   const floor = priceForWorkers(BigInt(Math.round(1e18 * costPerHour / etherPrice)), assumedSpeed, sizes.blockGas, sized.parameters.shares)
   const priced = { ...sized, price: { ...sized.price, floor: ProverPrice.make(floor) } }

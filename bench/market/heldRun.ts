@@ -10,7 +10,7 @@ import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import { runNodes } from "../../src/laboratory/market/NodeEngine.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
 import type { Bar } from "../Report.ts"
-import { configured, thrifty } from "./configured.ts"
+import { configured, likeBase, thrifty } from "./configured.ts"
 import type { Part } from "./Part.ts"
 
 const runBatches = 4
@@ -51,7 +51,8 @@ export const heldRun = Effect.fnUntraced(function*(
 })
 
 /** A rollup that was deployed with the default `signalIdle`, after the upgrade that `docs/rollup/terms.md` advises. */
-export const upgraded = ({ terms, ...rest }: Setting): Setting => {
+export const upgraded = (usual: Setting): Setting => {
+  const { terms, ...rest } = configured(usual, true, { encodeTime: 60_000 }, { ...likeBase, hasShortRuns: true })
   const market = { ...terms.market!, signalIdle: Duration.minutes(28), leadTime: Duration.minutes(17) }
   return { ...rest, terms: { ...terms, market } }
 }
@@ -62,6 +63,6 @@ export const heldRunAmongNodes: Part = (usual) => {
     heldRun("a proof for L1 of 1 min", withProofOf(1)),
     heldRun("a proof for L1 of 4 min", withProofOf(4)),
     heldRun("withheld proofs", withProofOf(1), "gives-none"),
-    heldRun("a shortened lead", upgraded(withProofOf(1)))
+    heldRun("a shortened lead", upgraded(usual))
   ])
 }

@@ -21,7 +21,7 @@ import { configured, thrifty } from "./configured.ts"
 import { type Part, withoutBar } from "./Part.ts"
 import { players as racers } from "./sharing.ts"
 
-const players: ReadonlyArray<PlayerName> = [
+export const players: ReadonlyArray<PlayerName> = [
   ...racers,
   "leads-alone",
   "replaces",

@@ -28,6 +28,7 @@ import { recogniseSource } from "../rollup/sources/recogniseSource.ts"
 import { SourceSection } from "../rollup/sources/SourceSection.ts"
 import { reportSource } from "./check/source.ts"
 import { keyWarnings } from "./configure/keyWarnings.ts"
+import { type Drafted, withLedRuns } from "./configure/ledRuns.ts"
 import { previewDraft, withWorkerPrice } from "./configure/preview.ts"
 import { type Answers, askTeam, isYes, type Probes, questionFlags } from "./configure/questions.ts"
 import { decideFork } from "./configure/recommended.ts"
@@ -130,7 +131,7 @@ const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, c
       keyFile: from(given.keyFile),
       ...given.passwordFile !== undefined && { passwordFile: from(given.passwordFile) }
     },
-    source: { ...source, ...yield* sourceOfKeys(answers.keys, source) },
+    source: { ...source, ...yield* sourceOfKeys(answers.keys, source), carryOverflow: true },
     validators: given.validators.map(from),
     ...answers.governor !== "" && { governor: answers.governor },
     proofSystems: [{ keys: from(answers.keys) }],
@@ -138,8 +139,7 @@ const rollupJson = Effect.fnUntraced(function*(given: Flags, answers: Answers, c
     price: answers.price === "" ? {} : { floor: answers.price },
     market: {
       highestBaseFee: answers["highest-base-fee"],
-      verifierGas: { update: verifierGas },
-      ...isYes(answers.strangers) && { ledRuns: true }
+      verifierGas: { update: verifierGas }
     },
     bootstrap: answers["first-peer"] === "" ? [] : [answers["first-peer"]]
   }
@@ -187,9 +187,12 @@ export const configure = Command.make(
     if (isWrongChain) yield* reportSource(findings, false)
     const schedule = decideSchedule(wanted.source, findings)
     const fork = decideFork(chainId, yield* presentFork({ chainId, url: answers.l1 }), answers.isRecommended)
-    const json = { ...wanted, source: schedule.source, market: { ...wanted.market, ...fork.market } }
+    const race = { ...wanted, source: schedule.source, market: { ...wanted.market, ...fork.market } }
     const folder = dirname(resolve(config))
-    const draft = yield* priced(yield* decodeDraft({ ...documentOf("these answers", json), folder }, answers.source), answers)
+    const decode = (json: object) => decodeDraft({ ...documentOf("these answers", json), folder }, answers.source)
+    const raced: Drafted = { json: race, draft: yield* decode(race) }
+    const { json, draft: sized } = isYes(answers.strangers) ? yield* withLedRuns(raced, answers.keys, decode) : raced
+    const draft = yield* priced(sized, answers)
     const preview = yield* previewDraft(draft, answers.keys, given.reserveDays, answers.isRecommended)
     const mistakes = yield* likelyMistakes(draft, (name) => resolve(folder, name))
     const warnings = [...sourceWarnings(findings), ...schedule.warnings, ...mistakes, ...preview.warnings]
@@ -207,7 +210,7 @@ export const configure = Command.make(
       market: { ...json.market, ...signalIdle && { signalIdle: `${Duration.toMinutes(signalIdle)} minutes` } },
       price: { floor: answers.price || exactAmount(draft.price.floor), ...rise.price },
       reserve: rise.reserve,
-      parameters: { bond: exactAmount(preview.bond), ...rise.parameters }
+      parameters: { ...json.parameters, bond: exactAmount(preview.bond), ...rise.parameters }
     }
     yield* writeFiles(config, "rollup", { ...json, ...derived }, key)
     yield* printLines(nextSteps(config, key, preview.firstDay?.rollup))

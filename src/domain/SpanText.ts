@@ -14,4 +14,7 @@ export const spanText = (milliseconds: number): string => {
   return minutes % 60 === 0 || hours >= 24 ? `${hours} h` : `${hours} h ${minutes % 60} min`
 }
 
+/** For times that a reader compares, where whole minutes would hide the difference. */
+export const secondsText = (milliseconds: number): string => `${Math.ceil(milliseconds / 1_000)} s`
+
 export const timeOf = (seconds: number): string => `${new Date(1_000 * seconds).toISOString().slice(0, 19).replace("T", " ")} UTC`

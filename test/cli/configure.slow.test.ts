@@ -90,7 +90,7 @@ it.live("`deploy` shows the advised bond first, and `check deployment` warns of 
     const { stderr } = yield* run(`${command} --price 1000gwei --l1 ${l1} --source ${source} --strangers yes`)
     expect(stderr).toMatch(/L1 gas a day +(\S+ million gas)[^]*open race +\S+ million gas.*\n +led runs +\1 .*chosen/)
     const json = JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8"))
-    expect(stderr).toMatch(new RegExp(`flags count after +${parseInt(json.market.signalIdle)} min .*\\na rise in cost +up to 1 h`))
+    expect(stderr).toMatch(new RegExp(`flags count after +${parseInt(json.market.signalIdle)} min .*\\na rise in cost +up to 2 h`))
     const { bond } = json.parameters
     expect(parseFloat(bond)).toBeGreaterThan(1)
     expect(stderr).toMatch(new RegExp(`bond +${bond}`))
@@ -147,7 +147,7 @@ it.live("it takes the key folder's schedule if the node counts, and proposes a r
     addSchedule(`${folder}/keys`, schedule)
     const unable = yield* configure(undefined, " --reserve-days 30")
     expect(unable.stderr).toMatch(/traffic +100 gas[^]*lacks "usage": true[^]*WARN rollup.json has no gas schedule/)
-    expect(unable.json.source).toEqual({ kind: "command" })
+    expect(unable.json.source).toEqual({ kind: "command", carryOverflow: true })
 
     const { json, stderr } = yield* configure({ KZG: 5, MODEXP: 0 })
     expect(json).toMatchObject({
@@ -179,12 +179,12 @@ it.live("it gives each advice about the node once, and none about witnesses if t
     expect((yield* configure).stderr).toMatch(/correct .*schedule.json, because the source evm has no counter SHA_256/)
     addSchedule(`${folder}/keys`, { surcharges: { SHA256: 2, BULK_CALLS: 2 } })
     expect((yield* configure).stderr, "anvil has reth's tracers").toMatch(/SELFDESTRUCT[^]*has no gas schedule/)
-    expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8")).source).toEqual({ kind: "evm" })
+    expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8")).source).toEqual({ kind: "evm", carryOverflow: true })
     rmSync(`${folder}/rollup.json`)
     rmSync(`${folder}/keys/schedule.json`)
     writeStandIn(`${folder}/keys`, { manifest: { witnesses: false } })
     expect((yield* configure).stderr).not.toContain("witnesses")
-    expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8")).source).toEqual({ kind: "evm", witnesses: false })
+    expect(JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8")).source).toEqual({ kind: "evm", witnesses: false, carryOverflow: true })
   }))
 
 it.live.skipIf(!hasScript)("in a terminal, it asks for what the flags leave out, and again after a mistake", () =>

@@ -1,9 +1,11 @@
 // @module-tag realtime
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { readFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
+import { createTestClient, http } from "viem"
+import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { hasScript, inTerminal } from "./terminal.ts"
-import { governor, quietTeam, sepolia, startL1 } from "./testnet.ts"
+import { governor, quietTeam, run, sepolia, startL1 } from "./testnet.ts"
 
 const teamOn = (chainId, fork) => Effect.flatMap(startL1({ chainId, fork }), quietTeam)
 const recommended = `--recommended --governor ${governor}`
@@ -18,7 +20,9 @@ it.live("on a testnet, a script keeps its result, and `--recommended` gives amou
 
     expect((yield* configure("--recommended")).stderr).toMatch(/so add --governor /)
     const { json, stderr } = yield* configure(recommended)
-    expect(json.market).toEqual({ highestBaseFee: "20 gwei", verifierGas, ledRuns: true, signalIdle: expect.any(String) })
+    const runs = { ledRuns: true, patience: "14 minutes", leaderProofTime: "386 seconds", signalIdle: expect.any(String) }
+    expect(json.market).toEqual({ highestBaseFee: "20 gwei", verifierGas, ...runs })
+    expect([json.parameters.minUpdates, json.source.carryOverflow]).toEqual([1, true])
     expect([json.governor.toLowerCase(), json.parameters.bond, json.settleWithin]).toEqual([governor, "0.01 ETH", "1 hour"])
     expect(stderr).not.toContain("does not cover")
 
@@ -59,4 +63,32 @@ it.live.skipIf(!hasScript)("a terminal suggests the same, and demands an answer 
     const typed = JSON.parse(readFileSync(config, "utf8"))
     expect(typed.market).toMatchObject({ fork: "Amsterdam", ledRuns: true })
     expect({ ...typed, $schema: "" }).toEqual({ ...(yield* configure(recommended)).json, $schema: "" })
+  }))
+
+it.live("`deploy` hands the runs' rules to provers and validators, and later changes only `leaderProofTime`", () =>
+  Effect.gen(function*() {
+    const { url } = yield* Anvil.start({ port: 0, chainId: 31_337 })
+    const { config, configure, source } = yield* quietTeam(url)
+    const { json, stdout } = yield* configure(recommended)
+    const address = /account is (0x\w{40})/.exec(stdout)[1]
+    yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(url) }).setBalance({ address, value: 10n ** 21n }))
+    const deploy = (changes) => {
+      writeFileSync(config, JSON.stringify({ ...json, ...changes }))
+      return run(`deploy --config ${config} --source ${source}`)
+    }
+    const joinFile = () => JSON.parse(readFileSync(config.replace("rollup.json", "join.json"), "utf8"))
+
+    expect(yield* deploy({})).toMatchObject({ code: 0 })
+    expect(joinFile()).toMatchObject({
+      rollup: { leaderProofTime: "386 seconds", parameters: { minUpdates: 1, market: { leadTime: 1_260, updateInterval: 840 } } },
+      settling: { patience: "14 minutes" },
+      source: { carryOverflow: true }
+    })
+    expect(yield* deploy({ market: { ...json.market, leaderProofTime: "5 minutes" } })).toMatchObject({ code: 0 })
+    expect(joinFile().rollup.leaderProofTime).toBe("5 minutes")
+
+    const otherBatches = yield* deploy({ source: { ...json.source, carryOverflow: false } })
+    expect(otherBatches.stderr).toContain("`source.carryOverflow` was true, and is false")
+    const otherWaits = yield* deploy({ market: { ...json.market, patience: "10 minutes" } })
+    expect(otherWaits.stderr).toContain("market.patience in seconds is 600, and was 840")
   }))

@@ -41,7 +41,7 @@ describe("lignum status", () => {
     assert.match(textWith({ misses }), /any may settle\n.*books again at .*01:36.*\n +this node has missed 2 runs/)
     assert.include(textWith({ misses, now: 5_760n }), "this node has no booking")
     assert.include(textWith({ tooSlow: { pace: null, bound: 108_000 } }), "books once it has proven a block within 108 s")
-    assert.include(textWith({ tooSlow: { pace: 432_000, bound: 108_000 } }), "does not book: it needs 7 min for a block, and a leader may need 108 s")
+    assert.include(textWith({ tooSlow: { pace: 432_000, bound: 108_000 } }), "does not book: it needs 432 s for a block, and a leader may need 108 s")
     assert.notInclude(textWith({ bookings, tooSlow: { pace: 432_000, bound: 108_000 } }), "does not book")
     assert.match(textWith({}, { rotates: true }), /0x7+ leads the run up to block 8\nprofit/)
     assert.notMatch(textWith({}, { leadTime: 0 }), /^runs/m)

@@ -10,7 +10,7 @@ import { editionOf } from "../../src/rollup/config/Defaults.ts"
 import { sharingWarnings } from "../../src/rollup/deploy/MarketSummary.ts"
 import { marketWarnings } from "../../src/rollup/deploy/MarketWarnings.ts"
 import { applyMarket, refuseChangedMarket } from "../../src/rollup/config/MarketChecks.ts"
-import { withExpectedRules } from "../../src/rollup/config/MarketTerms.ts"
+import { patienceOf, withExpectedRules } from "../../src/rollup/config/MarketTerms.ts"
 import { changedGas, keptRules } from "../../src/rollup/deploy/RollupRefunds.ts"
 import { readRollupFile } from "../../src/rollup/config/readRollupFile.ts"
 import { advanceOf, rollupConfigOf } from "../../src/rollup/config/RollupTerms.ts"
@@ -83,6 +83,29 @@ describe("what follows from the highest base fee", () => {
     expect([rules.leadTime, rules.signalIdle]).toEqual([leadTime, signalIdle])
   })
 
+  it("a stated patience sets the waits of long runs, and an upgrade of the lead leaves the vault's rules alone", async () => {
+    const long = { checkpointInterval: 256, settling: { blocksPerUpdate: 256, maxBlocks: 256 } }
+    const waitsWith = async (fields) => {
+      const terms = await termsOf({ ...long, market: { ...market, ledRuns: true, ...fields } }, { ...ultrahonk, maxBlocks: 256 })
+      return [terms.parameters.market.updateInterval, terms.parameters.market.leadTime, patienceOf(terms) / 1_000]
+    }
+    expect(await waitsWith({ patience: "14 minutes" })).toEqual([840, 1_260, 840])
+    expect(await waitsWith({ patience: "14 minutes", leadTime: "25 minutes" })).toEqual([840, 1_500, 840])
+    expect(await waitsWith({ leadTime: "21 minutes" }), "a file of an earlier release").toEqual([3_840, 1_260, 3_840])
+  })
+
+  it("refuses a patience that the deployed vault does not have", async () => {
+    const deployed = (await termsOf({})).parameters.market
+    const { market: section } = await stated({ market: { ...market, patience: "14 minutes" } })
+    expect(await refusal(refuseChangedMarket("rollup.json", section, deployed))).toMatch(/market.patience in seconds is 840, and was 960/)
+  })
+
+  it("OC-7: only a stated `leaderProofTime` reaches provers, so that older nodes can read all other files", async () => {
+    const configOf = async (fields) => rollupConfigOf(await termsOf({ market: { ...market, ledRuns: true, ...fields } }), "ultrahonk")
+    expect(await configOf({})).not.toHaveProperty("leaderProofTime")
+    expect(Duration.toSeconds((await configOf({ leaderProofTime: "2 minutes" })).leaderProofTime)).toBe(120)
+  })
+
   it("a rollup's own proof system has its gas and its limit in the rules and in quotes", async () => {
     const terms = await termsOf({ market: { ...market, gas: { update: 480_000, block: 8_000 } } }, own)
     expect(terms.settling).toEqual({ blocksPerUpdate: 16, maxBlocks: 16 })
@@ -96,6 +119,7 @@ describe("what follows from the highest base fee", () => {
     [{ ledRuns: true }, { settling: { blocksPerUpdate: 4, maxBlocks: 16 } }, /takes only 0.8 min/],
     [{ ledRuns: true }, { checkpointInterval: 320 }, /a multiple of `checkpointInterval`/],
     [{ ledRuns: true, leadTime: "5 minutes" }, {}, /above 16 min/],
+    [{ ledRuns: true, patience: "10 minutes" }, {}, /settle it in parts.*`checkpointInterval` to 64/],
     [{ ledRuns: true, leadTime: "40 minutes" }, {}, /age bonus/],
     [{ ledRuns: true, signalIdle: "20 minutes" }, {}, /flags count.*no upgrade changes/],
     [{ ledRuns: true, signalIdle: "1460 seconds" }, {}, /^a deputy has only 15 s.*below `signalIdle`/],
@@ -104,9 +128,13 @@ describe("what follows from the highest base fee", () => {
     expect(sharingWarnings(await termsOf({ ...fields, market: { ...market, ...section } })).join()).toMatch(warning)
   })
 
-  it("warns if the proof for L1 takes a quarter of the lead", async () => {
+  it("warns if the proof for L1 lets absent leaders' delays add up, or takes a quarter of the lead", async () => {
     const terms = await termsOf({ market: { ...market, ledRuns: true } })
-    expect([359_000, 420_000].map((time) => sharingWarnings(terms, time).join())).toEqual(["", expect.stringContaining("above 28 min")])
+    expect([359_000, 420_000].map((time) => sharingWarnings(terms, time).join())).toEqual([
+      expect.stringMatching(/^a run of 64 blocks takes only 12.8 min, so leaders can fall behind[^,]*, or lower `market.leadTime`$/),
+      expect.stringContaining("above 28 min")
+    ])
+    expect(sharingWarnings(terms, 180_000)).toEqual([])
   })
 
   it.each([

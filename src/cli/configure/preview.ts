@@ -1,7 +1,7 @@
 /**
  * What follows from the answers to `lignum configure`, before it writes them.
  */
-import { Duration, Effect, type FileSystem, Schema } from "effect"
+import { Duration, Effect, type FileSystem, Schema, Struct } from "effect"
 import { ProverPrice, Wei } from "../../domain/Amount.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
@@ -21,6 +21,7 @@ import { type FirstDay, firstDayFacts, firstDayOf } from "../../rollup/forecast/
 import { forecastRollup, type Plan } from "../../rollup/forecast/Forecast.ts"
 import { presentGas } from "../../rollup/forecast/GasPrice.ts"
 import { proposeRise, reserveFact, withRise } from "../../rollup/forecast/Reserve.ts"
+import { withBestLead } from "../../rollup/forecast/Runs.ts"
 import { bondFact, proposeBond, ruleGasFacts, sharingFacts } from "../../rollup/forecast/Sharing.ts"
 import { stallWarnings } from "../../rollup/forecast/Stall.ts"
 import { idleWarnings, proposeIdle, voteFacts, withIdle } from "../../rollup/forecast/VoteTime.ts"
@@ -87,7 +88,9 @@ export const previewDraft = Effect.fnUntraced(function*(
   const bond = isTestnet && isRecommended ? testnetBond : proposeBond(terms.parameters, cost.proverFees)
   const firstDay = isTestnet ? firstDayOf(withBond(plan, bond), yield* hasMock(keys)) : undefined
   const ruleGas = ruleGasFacts(terms, l1.fork, (ledRuns, fork) => {
-    return sourceWorkload({ ...draft, market: { ...draft.market!, ledRuns } }, system, speed, fork)!
+    const market = { ...Struct.omit(draft.market!, ["patience"]), ledRuns }
+    const workload = sourceWorkload({ ...draft, market }, system, speed, fork)!
+    return ledRuns ? withBestLead(workload, draft) : workload
   })
   return {
     rise,

@@ -6,15 +6,15 @@ import { countOf } from "../../domain/CountText.ts"
 import type { Address } from "../../domain/Hash.ts"
 import type { TooSlow } from "../../domain/planning/LeaderPace.ts"
 import type { Leading } from "../../domain/settling/Leading.ts"
-import { spanText } from "../../domain/SpanText.ts"
+import { secondsText } from "../../domain/SpanText.ts"
 import { dim, section, yellow } from "../../platform/monitor/Terminal.ts"
 import { moment } from "./output.ts"
 
 const shownMisses = 3
 
 const paceLine = ({ bound, pace }: TooSlow, one: string): string => {
-  if (pace === null) return dim(`this node books once it has proven a ${one} within ${spanText(bound)}`)
-  const times = `it needs ${spanText(pace)} for a ${one}, and a leader may need ${spanText(bound)}`
+  if (pace === null) return dim(`this node books once it has proven a ${one} within ${secondsText(bound)}`)
+  const times = `it needs ${secondsText(pace)} for a ${one}, and a leader may need ${secondsText(bound)}`
   return yellow(`this node does not book: ${times}. It needs faster workers, not more of them`)
 }
 

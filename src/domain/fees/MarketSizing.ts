@@ -33,6 +33,8 @@ export interface SizingTerms {
   /** The prover fees of a block at the target and the floor. */
   readonly usualPot: bigint
   readonly highestBaseFee: bigint
+  /** The stated `market.patience`. Default: `patienceFor`. */
+  readonly patience?: number | undefined
 }
 
 /** About the gas of an update without its blocks, for any proof system that merges. */
@@ -68,8 +70,14 @@ export const sizeWithin = (size: UpdateSize, most: number, checkpointInterval: n
 export const patienceFor = (updateBlocks: number, blockTime: number): number => Math.max(Math.ceil(updateBlocks * blockTime * 5 / 4 / minute), 2) * minute
 
 /** The usual lead time (ST-12). A leader needs its node's patience, and then the time of the proof for L1. */
+export const leadTimeAfter = (patience: number): number => patience * 3 / 2
+
 export const leadTimeFor = (updateBlocks: number, blockTime: number): number => {
-  return patienceFor(updateBlocks, blockTime) * 3 / 2
+  return leadTimeAfter(patienceFor(updateBlocks, blockTime))
+}
+
+export const patienceIn = ({ blockTime, patience }: Pick<SizingTerms, "blockTime" | "patience">, blocks: number): number => {
+  return patience ?? patienceFor(blocks, blockTime)
 }
 
 /**
@@ -88,12 +96,12 @@ export const rulesFor = (terms: SizingTerms, gas: Pick<CallGas, "block" | "updat
   refundBlockGas: Number(withMargin(gas, blocks)),
   refundUpdateGas: Number(gas.update),
   updateBlocks: blocks,
-  updateInterval: patienceFor(blocks, terms.blockTime) / 1_000,
+  updateInterval: patienceIn(terms, blocks) / 1_000,
   // An empty Ethereum block takes a fifth of the proving time of a block at the target.
   minPot: terms.usualPot / 4n,
   rollover: true,
   assignedBlocks: false,
-  signalIdle: Math.max(patienceFor(blocks, terms.blockTime) + 2 * minute, 10 * minute) / 1_000
+  signalIdle: Math.max(patienceIn(terms, blocks) + 2 * minute, 10 * minute) / 1_000
 })
 
 /** What the fund pays for a full update of empty blocks at a base fee. */

@@ -31,16 +31,23 @@ export interface UpdateCost {
   readonly cover: { readonly gas: number; readonly baseFee: bigint }
 }
 
-/** @param blockTime a slow chain gets smaller updates, because a node waits only for its `patience` */
+/** @param blockTime a slow chain gets smaller updates, because a node waits only for its `patience` after a checkpoint */
 export const updateCostOf = (
-  rollup: { readonly parameters: ProtocolParameters; readonly settlementGas: Readonly<Record<"block" | "update", bigint>> },
+  rollup: {
+    readonly parameters: ProtocolParameters
+    readonly settlementGas: Readonly<Record<"block" | "update", bigint>>
+    readonly blockTime: Duration.Duration
+    readonly checkpointInterval: number
+  },
   settling: { readonly blocksPerUpdate: number; readonly patience: Duration.Duration },
   blockTime: number,
   { baseFee, priorityFee }: GasMarket
 ): UpdateCost => {
   const { parameters, settlementGas } = rollup
   const rules = rulesOf(parameters)
-  const blocks = Math.min(settling.blocksPerUpdate, Math.max(Math.ceil(Duration.toMillis(settling.patience) / blockTime), 1))
+  const untilCheckpoint = rollup.checkpointInterval * Duration.toMillis(rollup.blockTime)
+  const wait = Math.max(Duration.toMillis(settling.patience), untilCheckpoint)
+  const blocks = Math.min(settling.blocksPerUpdate, Math.max(Math.ceil(wait / blockTime), 1))
   return {
     blocks,
     gasCost: (settlementGas.update + settlementGas.block * BigInt(blocks)) * (baseFee + priorityFee),

@@ -36,6 +36,7 @@ export interface BatchRules {
   readonly blockGas: bigint
   readonly blockTime: Duration.Duration
   readonly schedule?: GasSchedule | undefined
+  readonly carryOverflow?: boolean | undefined
 }
 
 /** What a restart takes from the batch before it. A checkpoint on L1 has all of this. */
@@ -50,6 +51,8 @@ export interface OpenBatch {
   readonly last: SourceBlock
   readonly gas: bigint
   readonly surcharge?: bigint
+  /** Set if its first block did not fit into the parent, under `carryOverflow`. */
+  readonly hasOverflow?: true
 }
 
 /** The hash of the last block commits to all transactions up to there. */
@@ -75,8 +78,24 @@ export const genesisBatch = (start: SourceBlock, floor: ProverPrice): Batch => (
   totals: noTotals
 })
 
-const periodOf = ({ blockTime }: BatchRules, timestamp: bigint): bigint => {
-  return 1_000n * timestamp / BigInt(Math.ceil(Duration.toMillis(blockTime)))
+const periodOf = ({ blockTime }: BatchRules, timestamp: bigint, isRounded: boolean = false): bigint => {
+  const length = BigInt(Math.ceil(Duration.toMillis(blockTime)))
+  return (1_000n * timestamp + (isRounded ? length / 2n : 0n)) / length
+}
+
+/**
+ * With `carryOverflow`, a batch that takes what its parent had no room for counts from the nearest start of a period.
+ * Otherwise each period with slightly too much gas would leave a tiny second batch, and so double the gas on L1.
+ *
+ * Ending every batch `blockTime` after its parent fails. Batches would last longer than planned, by up to a block each.
+ * So every update would be overdue, and get a second checkpoint (`Pause.ts`). For the same reason, a batch takes no
+ * overflow where blocks are over half a period apart.
+ *
+ * Example: periods have 10 seconds, and batches are full after 8. They end at 8, 16, 24 and 30, not at 8, 10, 18 and 20.
+ */
+const takesOverflow = ({ blockGas, blockTime, carryOverflow }: BatchRules, parent: Header, first: SourceBlock): boolean => {
+  if (!carryOverflow || parent.proverGasUsed + first.gas <= blockGas) return false
+  return 2_000 * Number(first.timestamp - parent.timestamp) <= Duration.toMillis(blockTime)
 }
 
 /**
@@ -92,9 +111,11 @@ export const offerBlock = (
 ): OpenBatch & { readonly isComplete: boolean } => {
   const gas = (open?.gas ?? 0n) + block.gas
   if (open !== undefined && gas > rules.blockGas) return { ...open, isComplete: true }
-  const isDue = periodOf(rules, block.timestamp) > periodOf(rules, parent.timestamp)
+  const hasOverflow = open === undefined ? takesOverflow(rules, parent, block) : open.hasOverflow
+  const isDue = periodOf(rules, block.timestamp) > periodOf(rules, parent.timestamp, hasOverflow)
   const surcharge = (open?.surcharge ?? 0n) + (block.surcharge ?? 0n)
-  return { last: block, gas, ...surcharge > 0n && { surcharge }, isComplete: isDue || gas >= rules.blockGas }
+  const isComplete = isDue || gas >= rules.blockGas
+  return { last: block, gas, ...surcharge > 0n && { surcharge }, ...hasOverflow && { hasOverflow }, isComplete }
 }
 
 const batchOf = (next: NextHeader, before: ProverTotals, { gas, last, surcharge = 0n }: OpenBatch): Batch => {

@@ -8,13 +8,16 @@
  * Example: a chain uses 22.5 million gas a second, and a batch takes at most a billion. So a batch has 40 seconds,
  * and takes a worker up to 12 minutes. For a wait of an hour, an update of 64 such batches is too slow. It gets
  * 64 batches of 36 seconds, which costs less than 32 of 40.
+ *
+ * With led runs and a stated patience, the lead is fixed (`LongRuns.ts`), and the wait includes one absent leader.
  */
 import { Duration } from "effect"
 import type { SystemLimits } from "../BuiltInSystems.ts"
 import { forkGas, paidCheckpointGas } from "../fees/ForkGas.ts"
-import { leadTimeFor, patienceFor, sizeWithin, type UpdateSize } from "../fees/MarketSizing.ts"
+import { leadTimeFor, patienceIn, sizeWithin, type UpdateSize } from "../fees/MarketSizing.ts"
 import { gasOfUpdate, type ReceiptGas, worstShape } from "../fees/ReceiptGas.ts"
 import { day } from "../SpanText.ts"
+import { absenceFor, suitsLead } from "./LongRuns.ts"
 import { overdueAfter, pausedAfter } from "./Pause.ts"
 import type { GasSchedule } from "./Surcharge.ts"
 import { type BatchPace, batchPace, type BatchSize, meanGas, timesTraffic, type Traffic } from "./Traffic.ts"
@@ -55,6 +58,9 @@ export interface Workload {
   readonly gas: ReceiptGas
   /** With led runs, the lead time must stay below this. No update is then larger than the usual one (ST-12). */
   readonly longestLead?: number | undefined
+  /** The stated `market.patience`. With led runs, it comes with a lead that does not follow the length of a run. */
+  readonly patience?: number
+  readonly lead?: number
   /** Whether batches that are over half full raise the price. */
   readonly pricesDemand?: boolean | undefined
   /** The gas from which a batch's witness can be too large for nodes. */
@@ -114,7 +120,7 @@ export const largestBatch = ({ gasPerSecond, maxBlockGas, timeLimit = Infinity }
   return Math.min(maxBlockGas, Math.ceil(gasPerSecond * timeLimit / 2_000))
 }
 
-const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes, batch: BatchPace): Forecast => {
+const forecastAt = ({ gas, longestLead, patience, speed, system }: Workload, sizes: Sizes, batch: BatchPace): Forecast => {
   const { checkpointInterval } = sizes
   const { blocksPerUpdate, maxBlocks } = sizeWithin(sizes.settling, system.maxBlocks, checkpointInterval)
   const mergeTime = system.merges ? speed.mergeTime : 0
@@ -138,7 +144,7 @@ const forecastAt = ({ gas, longestLead, speed, system }: Workload, sizes: Sizes,
   const pace = { blockTime: Duration.millis(sizes.blockTime), blocksPerUpdate, checkpointInterval }
   const untilCheckpoint = Math.max(overdueAfter(pace), sizes.blockTime + pausedAfter(pace))
   const wait = usualSpan + shape.headers * batch.time + delay
-  const pauseWait = untilCheckpoint + delay + patienceFor(blocksPerUpdate, sizes.blockTime) + timeOf(1)
+  const pauseWait = untilCheckpoint + delay + patienceIn({ ...sizes, patience }, blocksPerUpdate) + timeOf(1)
 
   const updatesADay = day / (joined * usualSpan)
   const updateGas = Number(gasOfUpdate(gas, { ...shape, blocks: 0, checkpoints: 0 }) + forkGas[gas.fork].posting.deposit)
@@ -208,21 +214,32 @@ interface Candidate {
   readonly gasADay: number
 }
 
+/** Whether the waits of provers allow an update of some size. */
+const suitsWaits = (workload: Workload, sizes: Sizes, usual: BatchPace, busy: BatchPace): boolean => {
+  const { lead, longestLead = Infinity, patience = Infinity, speed } = workload
+  const { blockTime, checkpointInterval, settling: { blocksPerUpdate: blocks } } = sizes
+  // Both the patience and the lead count from an update's first checkpoint.
+  if ((blocks - checkpointInterval) * blockTime >= patience) return false
+  if (lead === undefined) return leadTimeFor(blocks, blockTime) < longestLead
+  const run = { time: blocks * blockTime, busyTime: blocks * busy.time, batchProof: provingTime(speed, usual.gas) }
+  return suitsLead(lead, run, speed.encodeTime)
+}
+
 function* candidates(workload: Workload, wanted: number, stated: Partial<Sizes>): Generator<Candidate> {
-  const { longestLead = Infinity, traffic } = workload
+  const { lead = 0, traffic } = workload
   for (const size of batchSizes(workload, wanted, stated)) {
     const pace = batchPace(traffic, size)
     const busyPace = batchPace(timesTraffic(traffic, room), size)
     // The wait is longest just before batches overflow: they are slow to come, and slow to prove.
     const slowPace = { ...busyPace, time: Math.max(pace.time, size.blockTime) }
     for (const settling of stated.settling === undefined ? updateSizes(workload) : [stated.settling]) {
-      if (stated.settling === undefined && leadTimeFor(settling.blocksPerUpdate, size.blockTime) >= longestLead) break
       // Further checkpoints within an update would cost gas, and settle nothing sooner.
       const checkpointInterval = stated.checkpointInterval ?? Math.min(settling.blocksPerUpdate, workload.system.maxBlocks)
       const sizes = { ...size, settling, checkpointInterval }
+      if (stated.settling === undefined && !suitsWaits(workload, sizes, pace, busyPace)) continue
       // The alarm comes at twice the wanted wait.
       const least = ({ needsRivals, pauseWait, wait }: Forecast): number => {
-        return needsRivals ? Infinity : Math.max(wait / plannedPart, pauseWait / 2)
+        return needsRivals ? Infinity : Math.max((wait + absenceFor(lead)) / plannedPart, pauseWait / 2)
       }
       const wait = Math.max(least(forecastAt(workload, sizes, slowPace)), least(forecastAt(workload, sizes, busyPace)))
       yield { sizes, wait, gasADay: forecastAt(workload, sizes, pace).gasADay }
@@ -234,6 +251,12 @@ function* candidates(workload: Workload, wanted: number, stated: Partial<Sizes>)
 export const deriveSizes = (workload: Workload, wait: number, stated: Partial<Sizes> = {}): Sizes | undefined => {
   const timely = [...candidates(workload, wait, stated)].filter((each) => each.wait <= wait)
   return timely.sort((one, other) => one.gasADay - other.gasADay)[0]?.sizes
+}
+
+/** The least gas of any sizes, and the shortest wait that gets it. Undefined if no sizes keep up. */
+export const leastGas = (workload: Workload): Pick<Candidate, "gasADay" | "wait"> | undefined => {
+  const timely = [...candidates(workload, day, {})].filter(({ wait }) => wait <= day)
+  return timely.sort((one, other) => one.gasADay - other.gasADay)[0]
 }
 
 /** The shortest wait, in whole minutes, for which there are sizes. Infinite if no sizes keep up. */

@@ -42,11 +42,15 @@ export const mostChanges = 2_048
 export const TermChanges = Schema.Array(TermChange).check(Schema.isMaxLength(mostChanges))
 export type TermChanges = typeof TermChanges.Type
 
-/** A rollup's values with the schedule that it was deployed with, which `join.json` keeps in `source`. */
+/** A rollup's values with the rules that it was deployed with, which `join.json` keeps in `source`. */
 export const firstRulesOf = <Rules extends BatchRules>(join: {
   readonly rollup: Rules
-  readonly source?: Pick<BatchRules, "schedule"> | undefined
-}): Rules & BatchRules => ({ ...join.rollup, schedule: join.source?.schedule })
+  readonly source?: Pick<BatchRules, "carryOverflow" | "schedule"> | undefined
+}): Rules & BatchRules => ({
+  ...join.rollup,
+  ...join.source?.carryOverflow && { carryOverflow: true },
+  schedule: join.source?.schedule
+})
 
 /** @param first the rules that the rollup was deployed with */
 export const termsAt = (first: BatchRules, changes: TermChanges, batch: number): TermChange =>

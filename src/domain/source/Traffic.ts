@@ -12,6 +12,8 @@ export interface Traffic {
   readonly gas: ReadonlyArray<number>
   /** The most execution gas that the chain allows a block. */
   readonly gasLimit?: number
+  /** Whether validators cut it by `source.carryOverflow`. */
+  readonly carryOverflow?: boolean
 }
 
 export interface BatchSize {
@@ -40,10 +42,13 @@ export function* predictBatches(
 ): Generator<PredictedBatch, never> {
   const gasOf = (height: number): number => traffic.gas[height % traffic.gas.length]! * factorOf(height)
   const periodOf = (height: number): number => Math.floor(height * traffic.blockTime / blockTime + 1e-9)
-  for (let last = 0;;) {
+  const halfPeriod = blockTime / traffic.blockTime / 2
+  for (let last = 0, gas = 0;;) {
     const first = ++last
-    let gas = gasOf(first)
-    while (periodOf(last) === periodOf(first - 1) && gas + gasOf(last + 1) <= blockGas) gas += gasOf(++last)
+    const hasOverflow = traffic.carryOverflow && halfPeriod >= 1 && gas + gasOf(first) > blockGas
+    const period = periodOf(first - 1 + (hasOverflow ? halfPeriod : 0))
+    gas = gasOf(first)
+    while (periodOf(last) <= period && gas + gasOf(last + 1) <= blockGas) gas += gasOf(++last)
     yield { from: first * traffic.blockTime, to: last * traffic.blockTime, gas }
   }
 }

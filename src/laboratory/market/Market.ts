@@ -10,7 +10,7 @@ import { refundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { type CallGas, isMeasured, updateGas } from "../../domain/fees/CallGas.ts"
 import { countedShare, type FlagPolicy } from "../../domain/fees/FlagPolicy.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
-import { limitsFor, patienceFor } from "../../domain/fees/MarketSizing.ts"
+import { limitsFor } from "../../domain/fees/MarketSizing.ts"
 import { highestPrice } from "../../domain/fees/ProverPrice.ts"
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
 import { expectedGas, gasOfUpdate, statedGas, worstGas, worstShape } from "../../domain/fees/ReceiptGas.ts"
@@ -26,7 +26,7 @@ import { sizesOf, wishesOf, workloadOf } from "../../rollup/config/Workload.ts"
 import { defaultConfirmations, type RollupConfig } from "../../chains/JoinFile.ts"
 import { usualAllowance } from "../../domain/planning/LossAllowance.ts"
 import { SettlingConfig, usualFlagAfter } from "../../prover/node/NodeConfig.ts"
-import { callGasFor, withExpectedRules } from "../../rollup/config/MarketTerms.ts"
+import { callGasFor, patienceOf, withExpectedRules } from "../../rollup/config/MarketTerms.ts"
 import { advanceOf, reserveOf, rollupConfigOf, type RollupTerms } from "../../rollup/config/RollupTerms.ts"
 import type { ModelTips } from "../ModelChain.ts"
 import type { BaselineName } from "./Baselines.ts"
@@ -166,7 +166,7 @@ export const usualSettling = (
   return SettlingConfig.make({
     ...size,
     ...limitsFor(market.highestBaseFee, gas, size, blockTime),
-    patience: Duration.millis(patienceFor(size.blocksPerUpdate, blockTime))
+    patience: Duration.millis(patienceOf(terms))
   })
 }
 

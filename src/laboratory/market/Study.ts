@@ -11,7 +11,7 @@ import { readReach, readSystem } from "../../proofs/KeyFolder.ts"
 import { batchPace, timesTraffic } from "../../domain/source/Traffic.ts"
 import { withSizes } from "../../rollup/config/readRollupFile.ts"
 import { trafficWarnings } from "../../rollup/config/TrafficReview.ts"
-import { explainAssumed, readSpeed, sizesOf, trafficOf } from "../../rollup/config/Workload.ts"
+import { cutBy, explainAssumed, readSpeed, sizesOf, trafficOf } from "../../rollup/config/Workload.ts"
 import { SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { defaultsBeside } from "../../rollup/config/Defaults.ts"
 import { statedGasWarning } from "../../rollup/refund/StatedGas.ts"
@@ -106,7 +106,7 @@ const changeWarnings = Effect.fnUntraced(function*(config: string) {
   ]
 }, Effect.orElseSucceed(() => []))
 
-const WithSource = Schema.Struct({ source: Schema.Struct(Struct.pick(SourceSection.fields, ["signalDelay", "traffic"])) })
+const WithSource = Schema.Struct({ source: Schema.Struct(Struct.pick(SourceSection.fields, ["carryOverflow", "signalDelay", "traffic"])) })
 
 type Demanded = Pick<Setting, "scenario" | "source" | "terms">
 
@@ -153,7 +153,8 @@ export const readStudy = Effect.fnUntraced(function*(config: string, given: Scen
   const times = yield* loadTimes(scenario)
   const fees = yield* loadFees(scenario)
   const [provingTimes, recordedPeak] = [times.seconds, scenario.l1.fees === "fitted" ? undefined : fees.read?.highest]
-  const source = section && { ...sourceLoadOf({ provingTimes, scenario, terms }, traffic, speed), signalDelay: section.signalDelay }
+  const load = section && sourceLoadOf({ provingTimes, scenario, terms }, traffic, speed)
+  const source = load && { ...load, traffic: cutBy(section, load.traffic), signalDelay: section.signalDelay }
   const common = { draft, terms, system, scenario, provingTimes, recordedPeak, hasSource, source }
   yield* checkLength(config, common)
   const unmeasured = node !== undefined && traffic === undefined

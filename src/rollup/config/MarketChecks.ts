@@ -51,12 +51,13 @@ const textOf = (value: Stated): string => typeof value === "bigint" ? exactAmoun
 
 /** The fields of a section that state other values than the rules have. */
 const differences = (section: MarketSection, rules: MarketRules): ReadonlyArray<string> => {
-  const { assignedBlocks, highestBaseFee, minPot, rollover, signalIdle } = section
+  const { assignedBlocks, highestBaseFee, minPot, patience, rollover, signalIdle } = section
   const compared: ReadonlyArray<readonly [field: string, stated: Stated, deployed: Stated]> = [
     ["highestBaseFee", highestBaseFee, rules.refundMaxBaseFee],
     ["minPot", minPot, rules.minPot],
     ["rollover", rollover, rules.rollover],
     ["assignedBlocks", assignedBlocks, rules.assignedBlocks],
+    ["patience in seconds", patience && Math.ceil(Duration.toSeconds(patience)), rules.updateInterval],
     ["signalIdle in seconds", signalIdle && Math.ceil(Duration.toSeconds(signalIdle)), rules.signalIdle]
   ]
   return compared

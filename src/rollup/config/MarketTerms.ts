@@ -11,7 +11,7 @@ import { AmountWithUnit } from "../../domain/Ether.ts"
 import { type CallGas, callGasOf } from "../../domain/fees/CallGas.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
 import type { SizingTerms, UpdateSize } from "../../domain/fees/MarketSizing.ts"
-import { leadTimeFor, rulesFor, sizeWithin, updateSizeFor, withLead } from "../../domain/fees/MarketSizing.ts"
+import { leadTimeAfter, patienceIn, rulesFor, sizeWithin, updateSizeFor, withLead } from "../../domain/fees/MarketSizing.ts"
 import { statedOrExpectedGas, worstShape } from "../../domain/fees/ReceiptGas.ts"
 import { ancestryIn, blockGasIn, refundFor } from "../../domain/fees/RefundSizing.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
@@ -75,6 +75,11 @@ export const MarketSection = Schema.Struct({
     "Whether provers book runs of blocks, each of which its leader may settle first. Default: false",
     Schema.optionalKey(Schema.Boolean)
   ),
+  patience: field(
+    "How long provers wait after a checkpoint for a full update. With `ledRuns`, stating it lets runs grow with " +
+      "`settleWithin`, and `configure` does so. Default: 1.25 times the time of an update's blocks",
+    Schema.optionalKey(Wait)
+  ),
   leadTime: field(
     "With `ledRuns`, how long only the leader may settle its run. Default: 1.5 times the provers' patience",
     Schema.optionalKey(Wait)
@@ -109,7 +114,24 @@ export interface MarketFields {
   readonly settling: UpdateSize
 }
 
+/** In milliseconds. L1 counts whole seconds. */
+export const statedPatience = (market: MarketSection | undefined): number | undefined => {
+  return market?.patience && 1_000 * Math.ceil(Duration.toSeconds(market.patience))
+}
+
+/** How long provers wait for a full update, in milliseconds. */
+export const patienceOf = ({ blockTime, market, settling }: MarketFields): number => {
+  const terms = { blockTime: Duration.toMillis(blockTime), patience: statedPatience(market) }
+  return patienceIn(terms, settling.blocksPerUpdate)
+}
+
+/** In milliseconds. */
+export const leadTimeOf = ({ leadTime }: MarketSection, patience: number): number => {
+  return Duration.toMillis(leadTime ?? leadTimeAfter(patience))
+}
+
 const sizingOf = (file: MarketFields, { highestBaseFee }: MarketSection): SizingTerms => ({
+  patience: statedPatience(file.market),
   parameters: file.parameters,
   blockTime: Duration.toMillis(file.blockTime),
   checkpointInterval: file.checkpointInterval,
@@ -182,11 +204,11 @@ export const callGasFor = (file: MarketFields, system: ProofSystemId): CallGas =
 export const withMarketRules = <File extends MarketFields>(file: File, system: PreferredSystem): File => {
   const { checkpointInterval, market, parameters } = file
   if (market === undefined) return file
-  const { assignedBlocks, leadTime, ledRuns, minPot, rollover, signalIdle } = market
+  const { assignedBlocks, ledRuns, minPot, rollover, signalIdle } = market
   const settling = sizeWithin(file.settling, system.maxBlocks, checkpointInterval)
   const sizing = sizingOf(file, market)
   const open = rulesFor(sizing, vaultGasFor(file, system.id), settling.blocksPerUpdate)
-  const lead = Duration.toMillis(leadTime ?? leadTimeFor(settling.blocksPerUpdate, sizing.blockTime))
+  const lead = leadTimeOf(market, patienceIn(sizing, settling.blocksPerUpdate))
   const rules = {
     ...ledRuns ? withLead(open, lead) : open,
     rollover,

@@ -2,6 +2,7 @@
  * Says what a rollup's sizes lead to on its chain, what is wrong with them, and which ones are better. Pure.
  */
 import { deriveSizes, type Forecast, forecast, largestBatch, provingTime, room, shortestWait, type Sizes, type Workload } from "../../domain/source/Sizing.ts"
+import { absenceFor } from "../../domain/source/LongRuns.ts"
 import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
 import { day, spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "./Fact.ts"
@@ -44,7 +45,7 @@ export const sizesJson = ({ blockGas, blockTime, checkpointInterval, settling }:
 
 /** Says why `deriveSizes` has found nothing, and what helps. */
 export const explainNoSizes = (workload: Workload, wait: number, stated: Partial<Sizes> = {}): string => {
-  const { longestLead, speed, system } = workload
+  const { lead, longestLead, speed, system } = workload
   const failure = `no values settle twice this chain's traffic within ${spanText(wait)}`
   const names = Object.keys(stated).map((name) => `\`${name}\``).join(", ")
   if (deriveSizes(workload, wait) !== undefined) return `beside the stated ${names}, ${failure}. Remove what is stated`
@@ -52,6 +53,10 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
     return `${failure}, with a lead time below \`parameters.targetLag\`. Raise that, or remove \`market.ledRuns\``
   }
   const shortest = shortestWait(workload)
+  if (lead !== undefined) {
+    const longer = shortest <= day ? `Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or remove` : "Remove"
+    return `${failure} if a leader is absent for its lead time of ${spanText(lead)}. ${longer} \`market.patience\``
+  }
   if (shortest <= day) return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
   return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${gasText(largestBatch(speed))}, ` +
     `and its proof for L1 takes ${spanText(speed.encodeTime)}. The proof system must be faster, or allow a higher ` +
@@ -73,6 +78,7 @@ function* problemsOf(workload: Workload, sizes: Sizes, usual: Forecast, busy: Fo
   else if (usual.needsRivals) yield `settlement keeps up only while several provers lead runs: ${explainPace(usual)}`
   else if (busy.wait === Infinity) yield `settlement falls behind at twice the traffic: ${explainPace(busy)}`
   else if (usual.wait > wait) yield `settlement latency reaches ${spanText(usual.wait)}, which is longer than \`settleWithin\``
+  else if (usual.wait + absenceFor(workload.lead ?? 0) > wait) yield "an absent leader's run misses `settleWithin`"
   if (usual.batch.time < sizes.blockTime / room) {
     yield `batches reach \`blockGas\` every ${timeText(usual.batch.time)}, and the provers' budgets allow for one ` +
       `every ${timeText(sizes.blockTime)}`

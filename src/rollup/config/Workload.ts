@@ -14,6 +14,7 @@ import { readScheduleFile } from "../../proofs/command/ScheduleFile.ts"
 import type { RollupTerms } from "./RollupTerms.ts"
 import type { SourceSection, StatedTraffic } from "../sources/SourceSection.ts"
 import type { Fact } from "./Fact.ts"
+import { leadTimeOf, statedPatience } from "./MarketTerms.ts"
 import type { Wishes } from "./SizingReview.ts"
 
 /** A time limit counts only if the folder tells something of the work, because the rest is assumed. */
@@ -73,6 +74,17 @@ export const wishesOf = ({ parameters, settleWithin }: RollupTerms, mindsGas: bo
   return { wait: settleWithin && Duration.toMillis(settleWithin), targetLag: 1_000 * parameters.targetLag, mindsGas }
 }
 
+/** The traffic under a source's rule for full batches. */
+export const cutBy = (source: Pick<SourceSection, "carryOverflow"> | undefined, traffic: Traffic): Traffic => {
+  return source?.carryOverflow ? { ...traffic, carryOverflow: true } : traffic
+}
+
+const waitsOf = (market: RollupTerms["market"]): Pick<Workload, "lead" | "patience"> => {
+  const patience = statedPatience(market)
+  if (market === undefined || patience === undefined) return {}
+  return { patience, ...market.ledRuns && { lead: leadTimeOf(market, patience) } }
+}
+
 export const workloadOf = (
   { market, parameters, price, source }: Pick<RollupTerms, "market" | "parameters" | "price"> & { readonly source?: SourceSection },
   traffic: Traffic,
@@ -80,7 +92,8 @@ export const workloadOf = (
   speed: Partial<ProofSpeed>,
   fork?: L1Fork
 ): Workload => ({
-  traffic,
+  ...waitsOf(market),
+  traffic: cutBy(source, traffic),
   system,
   speed: { ...assumedSpeed, ...speed },
   gas: statedOrExpectedGas(system, market, fork),

@@ -10,7 +10,7 @@ import { hasFund, type MarketRules, RefundGas, rulesOf } from "../../domain/cont
 import { beyondReach } from "../../domain/settling/Reach.ts"
 import { readReach } from "../../proofs/KeyFolder.ts"
 import { ether } from "../../domain/Ether.ts"
-import { patienceFor } from "../../domain/fees/MarketSizing.ts"
+import { patienceOf } from "../config/MarketTerms.ts"
 import { Address, Bytes32, toAddress, zeroAddress } from "../../domain/Hash.ts"
 import { rehearse } from "./Rehearsal.ts"
 import { carryOut, expectChain, planDeployment, startDeployment } from "../creation/Deploy.ts"
@@ -88,8 +88,8 @@ export class DeploymentDiffers extends Schema.TaggedError<DeploymentDiffers>()("
 export const joinFileOf = ({ file, options }: Deployable, deployed: Deployment): JoinFile => {
   // Older nodes refuse a field that they do not know. The file states all values, so it needs no mark of its defaults.
   const { defaults: _, ...deployment } = deployed
-  const { blockTime, bootstrap, ledger, market, settling } = file
-  const patience = Duration.millis(patienceFor(settling.blocksPerUpdate, Duration.toMillis(blockTime)))
+  const { bootstrap, ledger, market, settling } = file
+  const patience = Duration.millis(patienceOf(file))
   // They refuse a file with `closeOnPause` anyway.
   const promise = file.source?.closeOnPause === undefined ? {} : Struct.pick(file, ["settleWithin"])
   return new JoinFile({

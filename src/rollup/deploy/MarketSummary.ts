@@ -5,8 +5,9 @@ import { Duration } from "effect"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { backlogLeadOf, deputyTimeOf } from "../../domain/contracts/Lead.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { patienceFor } from "../../domain/fees/MarketSizing.ts"
+import { holdInBacklog } from "../../domain/source/LongRuns.ts"
 import type { Fact } from "../config/Fact.ts"
+import { patienceOf } from "../config/MarketTerms.ts"
 import { sharingFacts } from "../forecast/Sharing.ts"
 import { explainOrigin, type Refund } from "../refund/Refunds.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
@@ -26,7 +27,7 @@ const inMinutes = (seconds: number): string => seconds < 6 ? `${seconds} s` : `$
 export const summariseMarket = (terms: RollupTerms, hasSource: boolean): ReadonlyArray<Fact> => {
   const { blocksPerUpdate, maxBlocks } = terms.settling
   const rules = rulesOf(terms.parameters)
-  const patience = patienceFor(blocksPerUpdate, Duration.toMillis(terms.blockTime)) / 1_000
+  const patience = patienceOf(terms) / 1_000
   const lead: Fact = ["  lead time", inMinutes(rules.leadTime ?? 0), "in which only the leader of a run may settle it"]
   return [
     ["update", `${blocksPerUpdate} ${hasSource ? "batches" : "blocks"}`, `and up to ${maxBlocks} after a delay`],
@@ -61,13 +62,17 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
   const { leadTime = 0, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
   if (leadTime === 0) return
   const run = updateBlocks * Duration.toSeconds(blockTime)
-  if (run < Math.max(120, backlogLeadOf(rulesOf(parameters)) + deputyTimeOf(parameters))) {
+  if (run < Math.max(120, holdInBacklog(1_000 * leadTime, encodeTime) / 1_000)) {
     yield `a run of ${countOf(updateBlocks, "block")} takes only ${inMinutes(run)}, so leaders can fall behind: ` +
       `raise \`settling.blocksPerUpdate\`, or ${run < 120 ? "remove `market.ledRuns`" : "lower `market.leadTime`"}`
   }
   if (updateBlocks % checkpointInterval !== 0) {
     yield "runs end between checkpoints, which takes from their leaders' time: " +
       "make `settling.blocksPerUpdate` a multiple of `checkpointInterval`"
+  }
+  if (updateBlocks - checkpointInterval >= updateInterval / Duration.toSeconds(blockTime)) {
+    yield "provers lose patience before a run is complete, and settle it in parts: " +
+      `raise \`checkpointInterval\` to ${updateBlocks}, or remove \`market.patience\``
   }
   if (leadTime <= updateInterval) {
     yield `the lead time can end before a run is complete: raise \`market.leadTime\` above ${inMinutes(updateInterval)}`

@@ -26,6 +26,7 @@ export const sourceFieldsOf = (
 export const ledgerTermsOf = ({ rollup: { blockGas, blockTime, price }, source }: JoinFile): Record<string, string> => ({
   "source.transactionGas": String(source?.transactionGas ?? 0),
   "source.schedule": scheduleText(source?.schedule),
+  "source.carryOverflow": String(source?.carryOverflow ?? false),
   "source.signalDelay": `${Duration.toSeconds(source?.signalDelay ?? Duration.zero)} seconds`,
   "price.floor": `${price.floor} wei`,
   "price.ceiling": price.ceiling === undefined ? "none" : `${price.ceiling} wei`,
@@ -34,9 +35,11 @@ export const ledgerTermsOf = ({ rollup: { blockGas, blockTime, price }, source }
   blockTime: `${Duration.toSeconds(blockTime)} seconds`
 })
 
-/** Earlier releases also stored `source.kind`, but the way of asking a node changes no header. They had no schedule. */
+const beforeTheyExisted = { "source.schedule": "none", "source.carryOverflow": "false" }
+
+/** Earlier releases also stored `source.kind`, but the way of asking a node changes no header. */
 export const changedTerms = (before: Record<string, string>, now: Record<string, string>): ReadonlyArray<string> =>
-  Object.entries({ "source.schedule": "none", ...before }).flatMap(([name, value]) =>
+  Object.entries({ ...beforeTheyExisted, ...before }).flatMap(([name, value]) =>
     (now[name] ?? value) === value ? [] : [`\`${name}\` was ${value}, and is ${now[name]}`]
   )
 

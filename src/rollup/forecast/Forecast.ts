@@ -8,7 +8,6 @@ import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
 import { type L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
-import { patienceFor } from "../../domain/fees/MarketSizing.ts"
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
@@ -17,6 +16,7 @@ import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import { day } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
+import { patienceOf } from "../config/MarketTerms.ts"
 import type { RollupFile } from "../config/RollupFile.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 import { reviewSizes, type SizingReview } from "../config/SizingReview.ts"
@@ -24,6 +24,7 @@ import { sizesOf, wishesOf } from "../config/Workload.ts"
 import { costFacts } from "./CostFacts.ts"
 import { limitFacts, limitsOn, limitWarnings } from "./DailyLimits.ts"
 import { forecastRedundancy, type Provers } from "./Redundancy.ts"
+import { reviewRuns } from "./Runs.ts"
 import { absenceFacts } from "./Sharing.ts"
 import { reviewWorstCase } from "./WorstFacts.ts"
 
@@ -75,7 +76,7 @@ export const loadOf = ({ terms, workload }: Plan): DailyLoad => {
   const inTime = Math.floor(overdueAfter({ blockTime, blocksPerUpdate, checkpointInterval }) / time) + 1
   const checkpoints = blocks / Math.min(inTime, checkpointInterval)
   const full = usual?.updatesADay ?? blocks / blocksPerUpdate
-  const small = Math.min(checkpoints, day / patienceFor(blocksPerUpdate, Duration.toMillis(blockTime)))
+  const small = Math.min(checkpoints, day / patienceOf(terms))
   return { blocks, checkpoints, updates: inTime < blocksPerUpdate ? Math.max(small, full) : full, proverGas: blocks * gas }
 }
 
@@ -107,11 +108,12 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
     provers: plan.provers
   })
   const pace = [...sizing?.facts ?? [], ...redundancy.facts, ...absenceFacts(terms.parameters, sizing?.usual.wait)]
+  const runs = workload && reviewRuns(terms, workload)
   return {
     cost,
     sizing,
     redundantShare: redundancy.share,
-    facts: [...pace, ...worst?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike)],
-    warnings: [...limitWarnings(limits, cost), ...worst?.warnings ?? []]
+    facts: [...pace, ...runs?.facts ?? [], ...worst?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike)],
+    warnings: [...limitWarnings(limits, cost), ...runs?.warnings ?? [], ...worst?.warnings ?? []]
   }
 }

@@ -20,7 +20,7 @@ export const ledRunsExplained: string = [
   "In an open race, provers compete for each update. A prover that withholds its proofs can then front-run the others.",
   "With led runs, each bonded prover books a run of batches that it may settle first, so withholding no longer pays.",
   "If a leader is late, its deputy may settle, and then anyone. Users wait longer for that run.",
-  "Led runs need smaller updates, which can double the rollup's L1 gas."
+  "Led runs need smaller updates, so they cost more L1 gas. The forecast prints both figures."
 ].join("\n")
 
 export function* sharingFacts({ assignedBlocks, leadTime = 0 }: MarketRules): Generator<Fact> {
@@ -56,7 +56,7 @@ export const bondFact = (parameters: ProtocolParameters, bond: bigint): Fact => 
 }
 
 /**
- * A lead must end within `targetLag`, so led runs can need smaller updates, and more of them.
+ * An absent leader's time counts towards the target, so led runs can need smaller updates, and more of them.
  * As in `deploy`, the sizes are for the newest fork, and their gas is that of the present one.
  */
 export function* ruleGasFacts(

@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { epochOf, multiplierIn, quietSignal } from "../../../src/domain/fees/FeeSignal.ts"
 import { offerBlock } from "../../../src/domain/source/Batch.ts"
+import { predictBatches } from "../../../src/domain/source/Traffic.ts"
 import { FinalSignal } from "../../../src/rollup/validator/FinalSignal.ts"
 import { rules } from "../../rollup/validator/model.ts"
 
@@ -18,6 +19,57 @@ it.each([
     if (!open?.isComplete) open = offerBlock(rules, { timestamp: 2n }, open, { height: i + 1, timestamp: BigInt(time), gas: BigInt(gas) })
   }
   assert.strictEqual(open.isComplete ? open.last.height : undefined, length)
+})
+
+describe("`carryOverflow`", () => {
+  /** The times at which batches end, for periods of 10 seconds and a `blockGas` of 100. */
+  const endsOf = (blocks, carryOverflow, seconds = 10) => {
+    const sizes = { blockGas: 100n, blockTime: Duration.seconds(seconds), carryOverflow }
+    const ends = []
+    let [parent, open] = [{ timestamp: 0n, proverGasUsed: 0n }, undefined]
+    for (let next = 0; next < blocks.length;) {
+      const [time, gas] = blocks[next].map(BigInt)
+      open = offerBlock(sizes, parent, open, { height: next, timestamp: time, gas })
+      next = open.last.height + 1
+      if (!open.isComplete) continue
+      ends.push(Number(open.last.timestamp))
+      parent = { timestamp: open.last.timestamp, proverGasUsed: open.gas }
+      open = undefined
+    }
+    return ends
+  }
+  const chain = (length, seconds, gasOf) => Array.from({ length }, (_, i) => [seconds * (i + 1), gasOf(i + 1)])
+  const uneven = (mean) => (height) => Math.round(mean * (0.5 + height * 0.618 % 1))
+
+  it("spares the tiny batch after a full one", () => {
+    const blocks = chain(15, 2, () => 24)
+    assert.deepStrictEqual([endsOf(blocks, true), endsOf(blocks, false)], [[8, 16, 24, 30], [8, 10, 18, 20, 28, 30]])
+  })
+
+  it("changes no batch while none is full, so a block time that does not divide the period delays no checkpoint", () => {
+    const blocks = chain(1_000, 3, uneven(15))
+    assert.deepStrictEqual(endsOf(blocks, true), endsOf(blocks, false))
+  })
+
+  it.each([[2, 18], [2, 24], [3, 30], [4, 40], [7, 50], [10, 50]])("makes a batch for each period, with blocks of %i s and %i gas", (seconds, gas) => {
+    const ends = endsOf(chain(2_000, seconds, uneven(gas)), true)
+    for (let i = 64; i < ends.length; i++) assert.isAtMost(ends[i] - ends[i - 64], 64 * 10 + Math.max(5, seconds))
+  })
+
+  it("lets no transaction wait after a pause that follows a full batch", () => {
+    assert.deepStrictEqual(endsOf([[7, 100], [16, 1]], true), [7, 16])
+  })
+
+  it.each([1.1, 1.3, 1.5, 2, 3])("lets batches grow no faster than the traffic, at %f times a full load", (factor) => {
+    assert.isAtMost(endsOf(chain(5_000, 1, uneven(10 * factor)), true).length, 1.25 * factor * 500)
+  })
+
+  it.each([[2, 24, 10], [3, 30, 10], [2, 30, 9], [7, 50, 10]])("is what the forecast predicts, for blocks of %i s and %i gas", (seconds, gas, period) => {
+    const traffic = { blockTime: 1_000 * seconds, gas: Array.from({ length: 501 }, (_, i) => uneven(gas)(i)), carryOverflow: true }
+    const ends = endsOf(chain(500, seconds, uneven(gas)), true, period)
+    const predicted = predictBatches(traffic, { blockGas: 100, blockTime: 1_000 * period }).take(ends.length)
+    assert.deepStrictEqual([...predicted].map(({ to }) => to / 1_000), ends)
+  })
 })
 
 describe("FM-3: a batch's multiplier", () => {

@@ -38,4 +38,4 @@ it.live.skipIf(!hasGo)("docs/rollup/testnet.md leads to a settled batch, and to 
     const programs = yield* Effect.promise(() => install(folder))
     yield* Effect.scoped(followPage(textOf("docs/rollup/testnet.md"), folder, programs, new Pace(speed)))
     rmSync(folder, { recursive: true })
-  }), (20 + 190 / speed) * 60_000)
+  }), (20 + 240 / speed) * 60_000)

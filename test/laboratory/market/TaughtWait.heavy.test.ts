@@ -1,6 +1,6 @@
 import { Duration, Effect, Latch } from "effect"
 import { expect, it } from "vitest"
-import { configured, thrifty } from "../../../bench/market/configured.ts"
+import { thrifty } from "../../../bench/market/configured.ts"
 import { thinned, upgraded } from "../../../bench/market/heldRun.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { rulesOf } from "../../../src/domain/contracts/MarketRules.ts"
@@ -36,7 +36,7 @@ const teaching = (rival) => {
 }
 
 it("FM-7: two bonds cannot teach a whole node to wait until flags count, even with the shortened lead time", async () => {
-  const setting = thinned(upgraded(configured(usualSetting(1), true, { encodeTime: 60_000 })))
+  const setting = thinned(upgraded(usualSetting(1)))
   const settling = { ...setting.scenario.provers[0].settling, redundancy: false }
   const oneByOne = { ...settling, blocksPerUpdate: 1, maxBlocks: 1, profitableOnly: false }
   const groups = [

@@ -25,7 +25,7 @@ describe("what `configure` prints of the cap", () => {
     expect(setting.terms.blockGas).toBe(evmWitnessCap)
     expect(factsOf(setting)).toEqual([
       expect.stringMatching(/^batch cap 95 million gas .*add `blockGas` to rollup.json/),
-      expect.stringMatching(/costs a day 0\.\d+ ETH for \d+ million gas more on L1 than batches of 1 billion gas/),
+      expect.stringMatching(/costs a day 0\.\d+ ETH for [\d.]+ million gas more on L1 than batches of 590 million gas/),
       expect.stringMatching(/prevents \d+ h .* instead of (1 h )?\d+ min/)
     ])
   })
@@ -63,7 +63,7 @@ describe("the warnings of the worst case", () => {
 })
 
 describe("a rollup with led runs that lowers `blockGas` after its deployment", () => {
-  const deployed = chainOf(15e6, uncapped)
+  const deployed = chainOf(15e6, { ...uncapped, hasShortRuns: true })
   const lowered = (blockGas) => marketOf(trial(deployed, { hours: 2, baseFee: 1, provers: deployed.scenario.provers, terms: { blockGas } }))
 
   it.each([[evmWitnessCap, true], [50e6, false]])("keeps up at %d as the forecast says", async (blockGas, keepsUp) => {

@@ -1,13 +1,13 @@
 import { Duration, Struct } from "effect"
 import { expect, it } from "vitest"
-import { configured } from "../../../bench/market/configured.ts"
+import { configured, likeBase } from "../../../bench/market/configured.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { withChangedRules } from "../../../src/rollup/config/MarketTerms.ts"
 import { heldRunRisks, idleWarnings, proposeIdle, voteFacts, withIdle } from "../../../src/rollup/forecast/VoteTime.ts"
 
 const withoutIdle = (ledRuns) => {
-  const setting = configured(usualSetting(1), ledRuns)
+  const setting = configured(usualSetting(1), ledRuns, {}, { ...likeBase, hasShortRuns: true })
   return marketOf({ ...setting, terms: { ...setting.terms, market: Struct.omit(setting.terms.market, ["signalIdle"]) } }).terms
 }
 const [led, open] = [true, false].map(withoutIdle)

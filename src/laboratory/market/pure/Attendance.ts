@@ -8,6 +8,7 @@ import type { Address } from "../../../domain/Hash.ts"
 import type { Weight } from "../../../domain/outbox/NextStep.ts"
 import { isFastEnough } from "../../../domain/planning/LeaderPace.ts"
 import { wantsBooking } from "../../../domain/settling/Booking.ts"
+import { provingTime } from "../../../domain/source/Sizing.ts"
 import { modelGas } from "../../ModelTransaction.ts"
 import type { Books } from "../Books.ts"
 import { inStartOrder, type Market } from "../Market.ts"
@@ -15,9 +16,10 @@ import { type Chain, slot } from "./Chain.ts"
 import type { Prover } from "./Prover.ts"
 
 /** This stands in for the nodes' trials: each knows its pace from the start, and that of all that share proofs. */
-const mayLead = ({ demand, groups, provingTime, rollup }: Market, { group }: Prover, second: number): boolean => {
+const mayLead = (market: Market, { group }: Prover, second: number): boolean => {
+  const { groups, rollup, sizing, usualTime, workload } = market
   if (rollup.leaderProofTime === undefined || group.player.ignoresBound) return true
-  const usual = 1_000 * provingTime(0, demand(0, rollup.price.floor))
+  const usual = workload && sizing ? provingTime(workload.speed, sizing.usual.batch.gas) : 1_000 * usualTime
   const rivals = groups.filter(({ isAway, player }) => !isAway(second) && !player.isAlone && !player.provesNothing)
   const paces = rivals.map(({ speed }) => usual / speed)
   return isFastEnough(usual / group.speed, Duration.toMillis(rollup.leaderProofTime), paces)

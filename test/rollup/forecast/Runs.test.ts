@@ -1,0 +1,130 @@
+/** The led runs that `configure` writes, their forecast, and the same rollups in the pure engine. */
+import { Duration, Effect } from "effect"
+import { describe, expect, it } from "vitest"
+import { afterRise, configured, likeBase, sampleChain, sampleSpeed, thrifty } from "../../../bench/market/configured.ts"
+import { chains } from "../../../bench/market/longRuns.ts"
+import { dead, seatIn } from "../../../bench/market/Surroundings.ts"
+import { usualSetting } from "../../../bench/market/usual.ts"
+import { forecast, leastGas } from "../../../src/domain/source/Sizing.ts"
+import { provers, run, trial } from "../../../src/laboratory/market/Experiments.ts"
+import { marketOf } from "../../../src/laboratory/market/Market.ts"
+import { explainNoSizes } from "../../../src/rollup/config/SizingReview.ts"
+import { sizesOf } from "../../../src/rollup/config/Workload.ts"
+import { reviewRuns } from "../../../src/rollup/forecast/Runs.ts"
+
+const settingOf = (chain, speed = {}) => configured(usualSetting(1), true, { ...sampleSpeed, ...speed }, chain)
+const [quiet, patient] = [chains["quiet, 1 h"].chain, chains["quiet, 12 h"].chain]
+
+/** In minutes, and in million gas a day. */
+const figuresOf = (chain, speed) => {
+  const { blockTime, rollup: { parameters: { market } }, sizing } = marketOf(settingOf(chain, speed))
+  return { run: Math.round(market.updateBlocks * blockTime / 60), lead: market.leadTime / 60, gas: Math.round(sizing.usual.gasADay / 1e6) }
+}
+
+const factsOf = (chain) => {
+  const { terms, workload } = marketOf(settingOf(chain))
+  return reviewRuns(terms, workload).facts.map((fact) => fact.join(" ").trim()).join("\n")
+}
+
+describe("ST-12: the runs of a new rollup", () => {
+  it.each(Object.entries(chains))("take little gas, and wait no longer than the lead: %s", (_, { chain, mostGas }) => {
+    const { rollup: { parameters }, sizing } = marketOf(settingOf(chain))
+    expect(sizing.usual.gasADay).toBeLessThan(mostGas * 1e6)
+    expect(parameters.market).toMatchObject({ leadTime: 21 * 60, updateInterval: 14 * 60, signalIdle: 38 * 60 })
+    expect(sizing.warnings).toEqual([])
+  })
+
+  it.each([
+    ["45 minutes", { run: 17, lead: 18 }],
+    ["30 minutes", { run: 9, lead: 12 }],
+    ["15 minutes", { run: 9, lead: 16.5 }]
+  ])("have a shorter lead for a target of %s", (settleWithin, figures) => {
+    expect(figuresOf({ ...sampleChain, settleWithin })).toMatchObject(figures)
+  })
+
+  it("have a longer lead if the proof for L1 needs it", () => {
+    expect(figuresOf(patient, { encodeTime: 6 * 60_000 })).toMatchObject({ run: 80, lead: 27 })
+  })
+
+  it("leave a file without `market.patience` its sizes", () => {
+    expect([sampleChain, quiet, patient].map((chain) => figuresOf({ ...chain, hasShortRuns: true }))).toEqual([
+      { run: 11, lead: 21, gas: 289 },
+      { run: 12, lead: 22.5, gas: 155 },
+      { run: 12, lead: 22.5, gas: 155 }
+    ])
+  })
+
+  it("OC-7: let a prover lead that has a third of the planned speed, if that leaves half of the lead", () => {
+    const boundOf = (speed, chain) => Duration.toSeconds(marketOf(settingOf(chain, speed)).rollup.leaderProofTime)
+    expect(boundOf({}, sampleChain)).toBe(161)
+    expect(boundOf({ maxBlockGas: 1e9 }, likeBase)).toBe(630)
+  })
+})
+
+describe("the forecast of led runs", () => {
+  it("names the target from which no more gas is saved, and that target gets that gas", () => {
+    expect(factsOf(quiet)).toContain("a longer target 29.8 million gas a day with a `settleWithin` of 1 h 59 min")
+    expect(figuresOf({ ...quiet, settleWithin: "119 minutes" }).gas).toBe(Math.round(leastGas(marketOf(settingOf(quiet)).workload).gasADay / 1e6))
+    expect(factsOf(patient)).toContain("a longer target saves no gas")
+  })
+
+  it("says how seldom a prover is paid", () => {
+    expect(factsOf(patient)).toContain("a prover is paid every 4 h among 3 provers, and every 13 h 20 min among 10")
+  })
+
+  it("says how long a leader may need", () => {
+    expect(factsOf(sampleChain)).toContain("a leader may need 161 s for a batch's proof, which is planned to take 54 s")
+  })
+
+  it("says whether the delays of absent leaders add up", () => {
+    expect(factsOf(sampleChain)).toContain("many in a row add no more")
+    expect(factsOf({ ...sampleChain, hasShortRuns: true })).toContain("many in a row add 3 min each")
+  })
+
+  it("warns if batches have outgrown `leaderProofTime`, and names a value that ends the warning", () => {
+    const { terms, workload } = marketOf(settingOf(sampleChain))
+    const warningsAt = (seconds) => reviewRuns({ ...terms, market: { ...terms.market, leaderProofTime: Duration.seconds(seconds) } }, workload).warnings
+    expect([warningsAt(50), warningsAt(161)]).toEqual([[expect.stringContaining(`write "161 seconds"`)], []])
+  })
+
+  it("names the shortest target that a stated patience allows", () => {
+    const { workload } = marketOf(settingOf(quiet))
+    expect(explainNoSizes(workload, 30 * 60_000)).toMatch(/absent for its lead time of 21 min. Set `settleWithin` to "\d\d minutes"/)
+  })
+
+  it("has 30 % more traffic cost about a third more gas", () => {
+    const { terms, workload } = marketOf(settingOf(sampleChain))
+    const gasAt = (factor) => forecast(workload, sizesOf(terms), factor).gasADay
+    expect(gasAt(1.3) / gasAt(1)).toBeCloseTo(4 / 3, 1)
+  })
+})
+
+describe("long runs in the pure engine", () => {
+  const setting = settingOf(quiet)
+  const usual = { hours: 4, baseFee: 1, machines: thrifty }
+
+  it("ST-12: meet the target beside absent leaders", async () => {
+    const { honest } = await Effect.runPromise(seatIn(setting, { ...usual, others: [dead(setting, 5)] }))
+    expect(honest.missedRuns).toBe(5)
+    expect(honest.longestWait).toBeLessThan(50 * 60)
+  })
+
+  it("RW-11: a leader that splits its updates gains nothing from the second refund", async () => {
+    const { honest, play } = await Effect.runPromise(seatIn(setting, usual))
+    const { gain, outcome } = await Effect.runPromise(play("splits"))
+    expect(outcome.updates).toBeGreaterThan(honest.updates)
+    expect(outcome.perBlock.settlement).toBeGreaterThan(honest.perBlock.settlement * 11n / 10n)
+    expect(gain).toBeLessThan(0)
+  })
+
+  it("FM-3: provers can vote after their first run", async () => {
+    const outcome = await Effect.runPromise(run(afterRise(setting, 4, { shocks: [{ at: "1 hour", provingCost: 5 }] })))
+    expect(outcome.highestPrice).toBeGreaterThan(3)
+    expect(outcome.longestWait).toBeLessThan(90 * 60)
+  })
+
+  it.each([["honest", 2], ["ignores-bound", 3]])("OC-7: with a slow prover that is %s, %i provers book", async (player, bookings) => {
+    const groups = [provers(setting, 2), provers(setting, 1, { name: "slow", speed: 0.25, player })]
+    expect(await Effect.runPromise(run(trial(setting, { hours: 1, baseFee: 1, provers: groups })))).toMatchObject({ bookings })
+  })
+})
