@@ -57,13 +57,13 @@ const sum = (values: ReadonlyArray<number>): number => values.reduce((all, value
 
 const uniform = (random: SeededRandom): number => (random.integer(2 ** 32) + 0.5) / 2 ** 32
 
-const drawProver = (random: SeededRandom): FleetProver => ({ speed: 1_000 ** uniform(random) / 500, capacity: 1 + random.integer(8) })
+export const drawProver = (random: SeededRandom): FleetProver => ({ speed: 1_000 ** uniform(random) / 500, capacity: 1 + random.integer(8) })
 
 /** The speeds of all workers, the fastest first. */
 export const workersOf = (provers: ReadonlyArray<FleetProver>): ReadonlyArray<number> =>
   provers.flatMap(({ capacity, speed }) => Array<number>(capacity).fill(speed)).sort((a, b) => b - a)
 
-const usefulOf = (workers: ReadonlyArray<number>): ReadonlyArray<number> => workers.filter((speed) => speed >= usefulPart * workers[0]!)
+export const usefulOf = (workers: ReadonlyArray<number>): ReadonlyArray<number> => workers.filter((speed) => speed >= usefulPart * workers[0]!)
 
 export const drawFleet = (seed: string, blocks: number = 900): Fleet => {
   const random = seededRandom("fleets", seed)

@@ -14,8 +14,14 @@ interface Running extends Range {
  * Returns when each window of `mergeUpTo` blocks has a single proof, in seconds.
  *
  * @param speeds of the workers
+ * @param mergeWork the milliseconds of a merge at speed 1
  */
-export const mergingQueue = (blocks: ReadonlyArray<BlockToProve>, speeds: ReadonlyArray<number>, mergeUpTo: number): ReadonlyArray<number> => {
+export const mergingQueue = (
+  blocks: ReadonlyArray<BlockToProve>,
+  speeds: ReadonlyArray<number>,
+  mergeUpTo: number,
+  mergeWork: number = mergeTime
+): ReadonlyArray<number> => {
   const free = new BinaryHeap<number>((a, b) => a > b)
   const running = new BinaryHeap<Running>((a, b) => a.endsAt < b.endsAt)
   const merges = new BinaryHeap<Range>((a, b) => a.to < b.to)
@@ -40,7 +46,7 @@ export const mergingQueue = (blocks: ReadonlyArray<BlockToProve>, speeds: Readon
     if (free.size > 0 && (merges.size > 0 || arrivesAt <= now)) {
       const speed = free.pop()!
       const task = merges.pop() ?? { from: next, to: ++next }
-      const work = task.to - task.from > 1 ? mergeTime : blocks[task.from]!.work
+      const work = task.to - task.from > 1 ? mergeWork : blocks[task.from]!.work
       running.push({ ...task, speed, endsAt: now + work / speed })
     } else if (free.size > 0 && arrivesAt < (running.first?.endsAt ?? Infinity)) now = arrivesAt
     else {

@@ -5,12 +5,14 @@
  * - Streams: blocks that arrive one by one and cost unequal amounts. How far proofs lag behind; see `Streams.ts`.
  * - Fleets: the same with provers of very unequal speed; see `Fleets.ts`.
  * - Backlogs: such fleets after an outage. How long each block waits until it settles; see `Backlogs.ts`.
+ * - Led fleets: such fleets with led runs, until L1 has each update; see `LedFleets.ts`.
  */
 import type { StrategyName } from "../src/domain/planning/Strategy.ts"
 import { measureBacklogs } from "./Backlogs.ts"
 import { measureFleets } from "./Fleets.ts"
+import { measureLedFleets } from "./LedFleets.ts"
 import { backlog, race, type RaceOptions, type RaceResult } from "./RaceModel.ts"
-import { type Bar, type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
+import { BadInput, type Bar, type Bench, type BenchOptions, type Measurements, median } from "./Report.ts"
 import { measureStreams } from "./Streams.ts"
 
 /** Blocks of one update on the devnet: larger proofs are of no use. */
@@ -63,7 +65,10 @@ const barsOf = (name: string, results: ReadonlyArray<RaceResult>): ReadonlyArray
 }
 
 const measure = (options: BenchOptions): Measurements => {
-  const { progress, runs, seed } = options
+  const { flags: { only }, progress, runs, seed } = options
+  if (only !== undefined && only !== "led") throw new BadInput(`there is no part "${only}": name led`)
+  const led = measureLedFleets(options)
+  if (only === "led") return { bars: led.bars, details: { led: led.details } }
   const bars: Array<Bar> = []
   const races = cases.flatMap(({ name, strategies, ...options }) =>
     strategies.map((strategy) => {
@@ -88,12 +93,13 @@ const measure = (options: BenchOptions): Measurements => {
   const fleets = measureFleets(options)
   const backlogs = measureBacklogs(options)
   return {
-    bars: [...bars, ...streams.bars, ...fleets.bars, ...backlogs.bars],
-    details: { races, streams: streams.details, fleets: fleets.details, backlogs: backlogs.details }
+    bars: [...bars, ...streams.bars, ...fleets.bars, ...backlogs.bars, ...led.bars],
+    details: { races, streams: streams.details, fleets: fleets.details, backlogs: backlogs.details, led: led.details }
   }
 }
 
 export const bench: Bench = {
   runs: 1,
+  flags: { only: "one part: led" },
   measure: (options) => Promise.resolve(measure(options))
 }
