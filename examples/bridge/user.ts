@@ -22,7 +22,7 @@ const provenHeader = Effect.fnUntraced(function*({ address, client, l1, ledger }
  */
 const withdrawal = Effect.fnUntraced(function*(bridge: Bridge, owner: Address, request: bigint) {
   const header = yield* provenHeader(bridge)
-  if (header === undefined) return undefined
+  if (header === undefined || header.number === 0) return undefined
   const states = yield* messagesFrom(bridge, 0n).pipe(
     Stream.scan(() => genesisState, receive),
     Stream.takeUntil(({ inbox }) => inbox === BigInt(header.inbox)),

@@ -66,6 +66,7 @@ describe.each([
       "follow.mts": tool,
       "start.mts": start,
       "settled.mts": reader,
+      "bot.mts": blockOf("docs/start/settlements.md", "ts"),
       "strategy.mts": blockOf("docs/start/strategy.md", "ts"),
       "manual.test.mts": test,
       "readme.test.ts": blockOf("README.md", "ts"),

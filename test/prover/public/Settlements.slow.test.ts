@@ -9,7 +9,7 @@ import { DatabaseSync } from "node:sqlite"
 import { privateKeyToAddress } from "viem/accounts"
 import { l1Accounts } from "../../../src/devnet/Chain.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
-import { HistoryGone, runHost, Settlements } from "../../../src/prover/index.ts"
+import { CursorRefused, HistoryGone, runHost, Settlements } from "../../../src/prover/index.ts"
 import { prunedAnswers, startPrunedProvider } from "../../chains/l1/prunedProvider.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { blocksIn, textOf } from "../../e2e/documents/pages.ts"
@@ -155,6 +155,8 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
         const provider = yield* startPrunedProvider(l1, answer, seen[0].l1Block + 50)
         const { events } = (yield* start(config(provider.url), proofSystem)).get(Settlements)
         assert.instanceOf(yield* Effect.flip(Stream.runDrain(events(seen[3].cursor))), HistoryGone)
+        const ofLongerChain = JSON.stringify({ ...JSON.parse(seen[7].cursor), from: 100_000 })
+        assert.instanceOf(yield* Effect.flip(Stream.runDrain(events(ofLongerChain))), CursorRefused)
         const rest = yield* Stream.runCollect(Stream.take(events(seen[6].cursor), 1))
         assert.deepStrictEqual(textsOf(rest), textsOf(seen.slice(7)))
       }).pipe(Effect.scoped))

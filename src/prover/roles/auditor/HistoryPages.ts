@@ -41,6 +41,8 @@ const entriesIn = (events: ReadonlyArray<L1Event>, account: Address): ReadonlyAr
   return [...settlements, ...credits.values()].toSorted((a, b) => a.l1Block - b.l1Block)
 }
 
+const foreignCursor = (): CursorRefused => new CursorRefused({ reason: "it is of another chain, rollup or account" })
+
 const doubtful = (reason: string): L1Unavailable => new L1Unavailable({ operation: "eth_getLogs", reason })
 
 /** Whether the logs have the updates of the view, and none beyond. The view is confirmed by the contracts' state. */
@@ -65,6 +67,9 @@ export const makeHistory = Effect.fnUntraced(function*(l1: L1["Service"], view: 
   const readPage = Effect.fnUntraced(function*(from: number, open: ReadonlyArray<Entry>) {
     const rollup = yield* view.present
     const head = rollup.block
+    // Each new devnet has the addresses of the last one.
+    const isAhead = l1.isDevelopment === true && from > head.number && from > (yield* l1.latest).number + 1
+    if (isAhead) return yield* foreignCursor()
     const final = yield* finalBlock(head.number)
     if (final < 0 && from + pageBlocks < head.number) return yield* doubtful("its finalized block is unknown")
     const to = from + pageBlocks <= final ? from + pageBlocks - 1 : head.number
@@ -87,18 +92,15 @@ export const makeHistory = Effect.fnUntraced(function*(l1: L1["Service"], view: 
   })
 
   return Effect.fnUntraced(function*({ head, place }: Question) {
-    const reason = "it belongs to another chain, rollup or account"
-    if (place !== null && place.subject !== subject) return yield* new CursorRefused({ reason })
+    if (place !== null && place.subject !== subject) return yield* foreignCursor()
     const newer = Stream.filter(view.changes, ({ block }) => block.hash !== head)
     const { block } = Option.getOrThrow(yield* Stream.runHead(newer))
     const { from, open } = place ?? { from: Math.max(block.number - replaceable + 1, l1.deployedAt), open: [] }
-    // Each new devnet has the addresses of the last one.
-    if (l1.isDevelopment === true && from > block.number + 1) return yield* new CursorRefused({ reason })
     return yield* retry(readPage(from, open), {
       what: "read the settlements for a program",
       pause: { first: "250 millis", longest: "10 seconds" },
       alarm: () => undefined,
       while: (error) => error._tag === "L1Unavailable" && error.historyMissing !== true
-    }).pipe(Effect.mapError(() => new HistoryGone({ l1Block: from })))
+    }).pipe(Effect.catchTag("L1Unavailable", () => new HistoryGone({ l1Block: from })))
   })
 })
