@@ -29,9 +29,13 @@ const duringDispute = ({ journal }: Run, { alarms }: Node): string | undefined =
   return `although ${dispute.message}`
 }
 
+/** The nodes that have read two receipts of reverts. They may widen their limits, up to 10.8 times the need. */
+const reverted = new WeakMap<object, ReadonlySet<string>>()
+
 /** A call gets a fifth more gas than it needs, with any of the plan's provers as new payees. */
-const wrongGas = ({ plan: { economy = "Osaka", provers } }: Run, { call, gas }: ModelTransaction): string | undefined => {
+const wrongGas = ({ plan: { economy = "Osaka", provers } }: Run, { call, gas }: ModelTransaction, widens: boolean): string | undefined => {
   const needs = Array.from({ length: provers.length + 2 }, (_, payees) => modelGas(call) + BigInt(payees) * forkGas[economy].newPayee)
+  if (widens && gas >= needs[0]! * 12n / 10n && gas <= needs.at(-1)! * 108n / 10n) return undefined
   return call.kind === "nothing" || needs.some((need) => gas === need * 12n / 10n) ? undefined : `with ${gas} gas for ${needs[0]}`
 }
 
@@ -62,12 +66,17 @@ export const checkedL1 = (run: Run, node: Node, l1: L1["Service"]): L1["Service"
       const signed = transactionOf(raw)
       const { call: { kind }, gas } = signed
       node.records.signatures.push({ second: journal.now, hash, kind, gas, replaces })
-      const found = wrong(signed) ?? wrongGas(run, signed)
+      const found = wrong(signed) ?? wrongGas(run, signed, (reverted.get(node.records)?.size ?? 0) >= 2)
       if (found !== undefined) journal.violate("limits", `${node.name} signs its ${kind} ${found}`)
     })
   return {
     ...l1,
     sign: (...call) => Effect.tap(l1.sign(...call), check(false, wrongFirst)),
+    receipt: (hash) =>
+      Effect.map(l1.receipt(hash), (found) => {
+        if (found._tag === "Some" && !found.value.succeeded) reverted.set(node.records, new Set([...reverted.get(node.records) ?? [], hash]))
+        return found
+      }),
     resign: (before, gas, fees) => {
       const wrong: Rule = (signed) => wrongRaise(signed, transactionOf(before.raw))
       return Effect.tap(l1.resign(before, gas, fees), check(true, wrong))
