@@ -30,7 +30,7 @@ const down = new LedgerUnavailable({ number: 1, reason: "it is down" })
 
 const newFolder = Effect.acquireRelease(
   Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-witnesses-"))),
-  (folder) => Effect.sync(() => rmSync(folder, { recursive: true }))
+  (folder) => Effect.sync(() => rmSync(folder, { recursive: true, maxRetries: 5 }))
 )
 
 const ledgerWith = (fields) => ({
