@@ -116,7 +116,8 @@ const answerToAll = (...results: ReadonlyArray<ReadonlyArray<bigint>>) =>
 
 /** In the order of the getters in `viem/Facts.ts`. */
 const registryFacts = [[5n], [0n], [0n], [0n, 4n], [BigInt(prover(102))], [0n, 0n]]
-const otherFacts = [[5n, 5n], [0n], [0n], [5n], [5n], [5n], [5n], [5n, 5n, 0n, 0n, 1n, 0n], [1n], [5n], [0n], [1n], [12n], [1_000_000n], [900_000n]]
+const updateFacts = [[5n, 5n], [5n, 5n], [0n], [0n]]
+const otherFacts = [[5n], [5n], [5n], [5n], [5n, 5n, 0n, 0n, 1n, 0n], [1n], [5n], [0n], [1n], [12n], [1_000_000n], [900_000n]]
 
 /** What L1 answers to a request when nothing is wrong. */
 const answers: Readonly<Record<string, unknown>> = {
@@ -130,9 +131,16 @@ const answers: Readonly<Record<string, unknown>> = {
   eth_estimateGas: "0x5208",
   eth_sendRawTransaction: hash,
   eth_getBalance: "0xde0b6b3a7640000",
-  [multicall]: answerToAll(...registryFacts, ...otherFacts),
+  [multicall]: answerToAll(...registryFacts, ...updateFacts, ...otherFacts),
   [signalCall]: answerToAll([12n], [1_000_000n], [0n], [3n], [1n], [16_000n, 3n], [0n]),
   ...Object.fromEntries([...calls].map(([key, { result }]) => [key, result]))
+}
+
+/** The account has sent its transactions in the newest block. */
+const answerTo = (request, params) => {
+  const older = params?.find((param) => /^0x[0-6]$/.test(param))
+  if (older === undefined) return answers[request]
+  return { eth_getBlockByNumber: { ...block, number: older }, eth_getTransactionCount: "0x0" }[request] ?? answers[request]
 }
 
 const revert = (errorName: string, args: ReadonlyArray<unknown>) => ({
@@ -253,7 +261,7 @@ const withProvider = Effect.gen(function*() {
         }
         const data = method === "eth_call" ? params[0]!.data : undefined
         const request = data === undefined ? method : data.includes(hasFlagged) ? signalCall : `eth_call ${data.slice(0, 10)}`
-        const body = changed?.request === request ? changed.body : JSON.stringify({ jsonrpc: "2.0", id, result: answers[request] })
+        const body = changed?.request === request ? changed.body : JSON.stringify({ jsonrpc: "2.0", id, result: answerTo(request, params) })
         return Promise.resolve(new Response(body as BodyInit, { headers: { "content-type": "application/json" } }))
       }
     }),
