@@ -2,7 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { epochOf, multiplierIn, quietSignal } from "../../../src/domain/fees/FeeSignal.ts"
 import { offerBlock } from "../../../src/domain/source/Batch.ts"
+import { firstRulesOf, rulesAt } from "../../../src/domain/source/Terms.ts"
 import { predictBatches } from "../../../src/domain/source/Traffic.ts"
+import { changedTerms, ledgerTermsOf } from "../../../src/rollup/deploy/SourceTerms.ts"
 import { FinalSignal } from "../../../src/rollup/validator/FinalSignal.ts"
 import { rules } from "../../rollup/validator/model.ts"
 
@@ -112,4 +114,13 @@ describe("FM-3: a batch's multiplier", () => {
       l1.hidesLogs = false
       assert.strictEqual(yield* multiplier, 1_250_000n)
     }))
+})
+
+it("a validator cuts by the rule in join.json, also after a change of terms, and cannot switch it", () => {
+  const join = { rollup: rules, source: { carryOverflow: true } }
+  const change = { fromBatch: 5, floor: 1n, blockGas: 200, blockTime: Duration.seconds(20) }
+  assert.isTrue(rulesAt(firstRulesOf(join), [change], 5).carryOverflow)
+  // An earlier release has stored no such term.
+  assert.deepStrictEqual(changedTerms({}, ledgerTermsOf(join)), ["`source.carryOverflow` was false, and is true"])
+  assert.deepStrictEqual(changedTerms({}, ledgerTermsOf({ rollup: rules })), [])
 })

@@ -1,7 +1,9 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expect, it } from "@effect/vitest"
 import { drawBacklog, playBacklog } from "../../../bench/Backlogs.ts"
 import { allKnowing, blockStream, earliestProven, harshKillers, lagsOf, measuredKillers, quantile, type StreamOptions } from "../../../bench/BlockStream.ts"
 import { drawFleet, playFleet } from "../../../bench/Fleets.ts"
+import { marketFor, playLedFleet } from "../../../bench/LedFleets.ts"
+import { sampleChain } from "../../../bench/market/configured.ts"
 import { backlog, necessaryRanges, race, type RaceOptions } from "../../../bench/RaceModel.ts"
 
 const run = (options: Partial<RaceOptions>) =>
@@ -233,4 +235,14 @@ describe("OC-3: provers of unequal speed", () => {
     const race = (speeds) => run({ blocks: backlog(128), mergeUpTo: 16, speeds, capacities: speeds.map(() => 1) }).makespan
     assert.isAtMost(race([1, 1, 1, 1 / 100, 1 / 100]), 1.1 * race([1, 1, 1]))
   })
+})
+
+it("OC-7: with led runs, slow provers delay settlement only if they may book", () => {
+  const fleet = [{ capacity: 2, speed: 1 }, { capacity: 1, speed: 0.125 }, { capacity: 1, speed: 0.125 }]
+  const market = marketFor(fleet, 2, 1, { ...sampleChain, traffic: { blockTime: 2_000, gas: [1e6] } })
+  const bounded = playLedFleet(fleet, market)
+  const unbounded = playLedFleet(fleet, { ...market, rollup: { ...market.rollup, leaderProofTime: undefined } })
+  expect([bounded.bookings, unbounded.bookings, bounded.missedRuns]).toEqual([1, 3, 0])
+  expect(bounded.median).toBeLessThan(1.1)
+  expect(unbounded.median).toBeGreaterThan(1.35)
 })
