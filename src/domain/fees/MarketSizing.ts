@@ -76,8 +76,8 @@ export const leadTimeFor = (updateBlocks: number, blockTime: number): number => 
   return leadTimeAfter(patienceFor(updateBlocks, blockTime))
 }
 
-export const patienceIn = ({ blockTime, patience }: Pick<SizingTerms, "blockTime" | "patience">, blocks: number): number => {
-  return patience ?? patienceFor(blocks, blockTime)
+export const patienceIn = (terms: Pick<SizingTerms, "blockTime" | "patience">, blocks: number): number => {
+  return terms.patience ?? patienceFor(blocks, terms.blockTime)
 }
 
 /**

@@ -4,9 +4,9 @@
  * A run waits for its leader's last proofs, and L1 books again for every leader that settles, however late. So a slow
  * node must stay out from the start. It books only if its proof of a usual block takes at most `leaderProofTime`.
  *
- * A bound that follows the peers' speed fails, because a rival can feign speed, and would then lead alone. A fixed bound
- * fails if no prover meets it, because all runs are then an open race. So peers can only loosen the bound: a near equal
- * of the fastest rival books too.
+ * A bound that follows the peers' speed fails, because a rival can feign speed, and would then lead alone. A fixed
+ * bound fails if no prover meets it, because all runs are then an open race. So peers can only loosen the bound: a near
+ * equal of the fastest rival books too.
  *
  * A user can make blocks costly for a while. So a node that has been fast enough counts as such for a week, and any
  * other node times itself again and again.

@@ -31,7 +31,7 @@ export interface UpdateCost {
   readonly cover: { readonly gas: number; readonly baseFee: bigint }
 }
 
-/** @param blockTime a slow chain gets smaller updates, because a node waits only for its `patience` after a checkpoint */
+/** @param blockTime a slow chain gets smaller updates, because a checkpoint waits only for the node's `patience` */
 export const updateCostOf = (
   rollup: {
     readonly parameters: ProtocolParameters

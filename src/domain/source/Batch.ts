@@ -91,11 +91,11 @@ const periodOf = ({ blockTime }: BatchRules, timestamp: bigint, isRounded: boole
  * So every update would be overdue, and get a second checkpoint (`Pause.ts`). For the same reason, a batch takes no
  * overflow where blocks are over half a period apart.
  *
- * Example: periods have 10 seconds, and batches are full after 8. They end at 8, 16, 24 and 30, not at 8, 10, 18 and 20.
+ * Example: periods have 10 s, and batches are full after 8. They end at 8, 16, 24 and 30, not at 8, 10, 18 and 20.
  */
-const takesOverflow = ({ blockGas, blockTime, carryOverflow }: BatchRules, parent: Header, first: SourceBlock): boolean => {
-  if (!carryOverflow || parent.proverGasUsed + first.gas <= blockGas) return false
-  return 2_000 * Number(first.timestamp - parent.timestamp) <= Duration.toMillis(blockTime)
+const takesOverflow = (rules: BatchRules, parent: Header, first: SourceBlock): boolean => {
+  if (!rules.carryOverflow || parent.proverGasUsed + first.gas <= rules.blockGas) return false
+  return 2_000 * Number(first.timestamp - parent.timestamp) <= Duration.toMillis(rules.blockTime)
 }
 
 /**

@@ -21,8 +21,8 @@ const inclusionTime = 12_000
 const leaderSlack = 3
 
 /**
- * The leads that `configure` tries, the best first. Shorter ones are for short targets. Longer ones are for a slow proof
- * for L1, for which a leader after a late one has only a quarter of the lead.
+ * The leads that `configure` tries, the best first. Shorter ones are for short targets. Longer ones are for a slow
+ * proof for L1, for which a leader after a late one has only a quarter of the lead.
  */
 export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {
   const minutes = usualLead > 4 * encodeTime ? [21, 18, 15, 12, 9, 6] : [24, 27]

@@ -120,7 +120,8 @@ export const largestBatch = ({ gasPerSecond, maxBlockGas, timeLimit = Infinity }
   return Math.min(maxBlockGas, Math.ceil(gasPerSecond * timeLimit / 2_000))
 }
 
-const forecastAt = ({ gas, longestLead, patience, speed, system }: Workload, sizes: Sizes, batch: BatchPace): Forecast => {
+const forecastAt = (workload: Workload, sizes: Sizes, batch: BatchPace): Forecast => {
+  const { gas, longestLead, patience, speed, system } = workload
   const { checkpointInterval } = sizes
   const { blocksPerUpdate, maxBlocks } = sizeWithin(sizes.settling, system.maxBlocks, checkpointInterval)
   const mergeTime = system.merges ? speed.mergeTime : 0

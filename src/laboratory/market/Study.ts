@@ -106,7 +106,9 @@ const changeWarnings = Effect.fnUntraced(function*(config: string) {
   ]
 }, Effect.orElseSucceed(() => []))
 
-const WithSource = Schema.Struct({ source: Schema.Struct(Struct.pick(SourceSection.fields, ["carryOverflow", "signalDelay", "traffic"])) })
+const WithSource = Schema.Struct({
+  source: Schema.Struct(Struct.pick(SourceSection.fields, ["carryOverflow", "signalDelay", "traffic"]))
+})
 
 type Demanded = Pick<Setting, "scenario" | "source" | "terms">
 

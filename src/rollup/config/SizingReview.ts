@@ -54,8 +54,9 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
   }
   const shortest = shortestWait(workload)
   if (lead !== undefined) {
-    const longer = shortest <= day ? `Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or remove` : "Remove"
-    return `${failure} if a leader is absent for its lead time of ${spanText(lead)}. ${longer} \`market.patience\``
+    const longer = `Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or remove`
+    const cure = shortest <= day ? longer : "Remove"
+    return `${failure} if a leader is absent for its lead time of ${spanText(lead)}. ${cure} \`market.patience\``
   }
   if (shortest <= day) return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
   return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${gasText(largestBatch(speed))}, ` +

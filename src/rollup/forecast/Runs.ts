@@ -55,7 +55,8 @@ export const ledRunFields = (led: Sizing.Workload, target: Target): LedRunFields
 
 /** @param busyRun the length of a run at twice the traffic */
 const crowdFact = (hold: number, busyRun: number): Fact => {
-  const why = `at twice the traffic: each holds a backlog for ${spanText(hold)}, and a run fills in ${spanText(busyRun)}`
+  const why = `at twice the traffic: each holds a backlog for ${spanText(hold)}, ` +
+    `and a run fills in ${spanText(busyRun)}`
   return ["  many in a row", hold <= busyRun ? "add no more" : `add ${spanText(hold - busyRun)} each`, why]
 }
 
@@ -63,8 +64,9 @@ function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fac
   const least = workload.lead === undefined ? undefined : Sizing.leastGas(workload)
   if (least === undefined) return
   const wait = spanText(minute * Math.ceil(least.wait / minute))
+  const note = `a day with a \`settleWithin\` of ${wait}. A still longer one saves no more`
   yield least.gasADay < 0.99 * gasADay
-    ? ["a longer target", gasText(least.gasADay), `a day with a \`settleWithin\` of ${wait}. A still longer one saves no more`]
+    ? ["a longer target", gasText(least.gasADay), note]
     : ["a longer target", "saves no gas", "because runs can grow no further"]
 }
 
@@ -81,17 +83,19 @@ export const reviewRuns = (terms: RollupTerms, workload: Sizing.Workload): RunsR
   const busy = Sizing.forecast(workload, sizesOf(terms), Sizing.room)
   const run = updateBlocks * batch.time
   const planned = Sizing.provingTime(workload.speed, batch.gas)
+  const plannedText = secondsText(planned)
   const bound = terms.market?.leaderProofTime && Duration.toMillis(terms.market.leaderProofTime)
   const facts: ReadonlyArray<Fact> = [
     crowdFact(holdInBacklog(1_000 * leadTime, workload.speed.encodeTime), updateBlocks * busy.batch.time),
     ["a prover is paid", `every ${spanText(3 * run)}`, `among 3 provers, and every ${spanText(10 * run)} among 10`],
     bound === undefined
       ? ["a leader may need", "any time", "so slow provers delay their runs, unless you set `market.leaderProofTime`"]
-      : ["a leader may need", secondsText(bound), `for a batch's proof, which is planned to take ${secondsText(planned)}`],
+      : ["a leader may need", secondsText(bound), `for a batch's proof, which is planned to take ${plannedText}`],
     ...targetFacts(workload, gasADay)
   ]
-  const tooShort = `a batch's proof takes ${secondsText(planned)}, which is more than \`market.leaderProofTime\`, so only ` +
-    `the fastest provers book runs: write "${Math.ceil(leaderProofTimeFor(planned, 1_000 * leadTime) / 1_000)} seconds" ` +
+  const seconds = Math.ceil(leaderProofTimeFor(planned, 1_000 * leadTime) / 1_000)
+  const tooShort = `a batch's proof takes ${plannedText}, which is more than \`market.leaderProofTime\`, so only ` +
+    `the fastest provers book runs: write "${seconds} seconds" ` +
     "there, run `lignum deploy`, and hand out the new join.json"
   return { facts, warnings: planned > (bound ?? Infinity) ? [tooShort] : [] }
 }
