@@ -39,7 +39,8 @@ const spikeRows = Effect.fnUntraced(function*(name: string, setting: Setting, fe
   const rows: Array<Bar> = []
   for (const day of spikeWeeks) {
     const outcome = yield* run(trial({ ...setting, baseFees: feesFrom(fees, startOf(day)) }, { hours: 168 }))
-    rows.push(...liveRows(`${name}, week of ${day}`, outcome))
+    const id = `${name}, week of ${day}`
+    rows.push(...liveRows(id, outcome), { id: `${id}: lost races`, value: outcome.lostRaces, unit: "", atMost: 0 })
   }
   return rows
 })
@@ -79,16 +80,13 @@ export const gas: Part = Effect.fnUntraced(function*(usual, fees) {
   return rows
 })
 
-/** A known limit, which `docs/spec/limits.md` states. */
-const withKnownLoss = (row: Bar): Bar => row.id.endsWith(`${spikeWeeks[1]}: worst week`) ? { ...row, atLeast: -600 } : row
-
 /** The same for a rollup whose pot is only twice its cost of proving. */
 export const smallPots: Part = Effect.fnUntraced(function*(usual, fees) {
   const merged = { ...usual, system: builtInSystems.ultrahonk }
   const [name, setting] = ["small pots", { ...merged, terms: { ...usual.terms, price: priceFor(merged, 2) } }]
   return [
     ...yield* constantRows(name, setting, 1),
-    ...(yield* spikeRows(name, setting, fees)).map(withKnownLoss),
+    ...yield* spikeRows(name, setting, fees),
     yield* idleRow(name, setting, 1)
   ]
 })

@@ -23,14 +23,16 @@ export interface Shares {
 }
 
 /**
+ * Plays three days. One day can have fewer than 40 updates, of which the first have no rolled-over prize yet.
+ *
  * @param knowsCost whether the forecast has the provers' cost, as in `simulate`. Other commands assume a price without profit
  */
-export const sharesOfADay = Effect.fnUntraced(function*(
+export const redundantShares = Effect.fnUntraced(function*(
   setting: Setting,
   baseFee: number,
   knowsCost: boolean = false
 ): Effect.fn.Return<Shares> {
-  const market = marketOf(trial(setting, { hours: 24, baseFee, provers: setting.scenario.provers }))
+  const market = marketOf(trial(setting, { hours: 72, baseFee, provers: setting.scenario.provers }))
   const { terms, workload } = market
   const plan = { terms, workload, account: {}, hasSource: true, gasPrice: usualMarket(inWei(baseFee)), mindsGas: true }
   const { redundantShare } = forecastRollup({ ...plan, ...knowsCost && { provers: proversOf(market) } })
@@ -70,7 +72,7 @@ const rowsOf = Effect.fnUntraced(function*(name: string, setting: Setting, knows
   const rows: Array<Bar> = []
   for (const baseFee of [0.1, 1, 10]) {
     const id = `redundant proofs, ${name}, ${baseFee} gwei`
-    const shares = yield* sharesOfADay(setting, baseFee, knowsCost)
+    const shares = yield* redundantShares(setting, baseFee, knowsCost)
     rows.push(
       { id: `${id}: simulated`, value: shares.simulated, unit: "% of updates" },
       { id: `${id}: forecast`, value: shares.forecast, unit: "% of updates" },

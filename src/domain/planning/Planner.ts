@@ -5,7 +5,7 @@
 import type { Forest, Piece } from "../forest/Forest.ts"
 import type { Address } from "../Hash.ts"
 import type { PassedOver } from "./ReservationPrice.ts"
-import { turnQueue } from "../settling/TurnPlan.ts"
+import type { HolderLoad } from "../settling/TurnPlan.ts"
 import { type Atom, type AtomKey, atomKey, blockAtom, type BlockAtom, type Range } from "./Atom.ts"
 import type { Claim, Claims } from "./Claims.ts"
 import { type CustomChoice, withCustomChoice } from "./CustomStrategy.ts"
@@ -98,6 +98,8 @@ export class Planner<P extends Piece> {
   #dropped: Array<Atom<P>> = []
   /** Blocks for which this node makes redundant proofs (RW-4). They may be behind the tip. */
   readonly #turns = new Map<AtomKey, RunningAtom<P>>()
+  /** The workers for which the last decision had no work. */
+  #leftIdle = 0
   readonly #left: LeftTasks
   readonly #trials = new Trials()
   readonly #shareCount = new ShareCount()
@@ -256,21 +258,16 @@ export class Planner<P extends Piece> {
     this.#running.delete(atomKey(atom))
   }
 
-  /**
-   * Records that this node makes a redundant proof of a settled block (RW-4). Such proofs use at most half of the workers, so that the
-   * chain continues.
-   */
+  /** Records that this node makes a redundant proof of a settled block (RW-4). */
   beginTurn(number: number, now: number): void {
     const atom = blockAtom(number)
     this.#turns.set(atomKey(atom), { atom, since: now, reason: { _tag: "Turn" } })
+    this.#leftIdle--
   }
 
-  /**
-   * Jobs run in the order of their requests. So if all proofs of a large turn began at once, they would take all workers,
-   * and the blocks that this node has claimed would wait behind them.
-   */
-  get hasRoomForTurn(): boolean {
-    return this.#turns.size < turnQueue(this.#capacity)
+  /** A worker that has just finished is not idle yet, because the next decision may have a block for it. */
+  get load(): Omit<HolderLoad, "isLeading"> {
+    return { workers: this.#capacity, idle: Math.min(this.#leftIdle, this.free), turnProofs: this.#turns.size }
   }
 
   endTurn(number: number): void {
@@ -295,7 +292,7 @@ export class Planner<P extends Piece> {
 
   /** Number of idle workers. */
   get free(): number {
-    return Math.max(this.#capacity - this.#running.size - Math.min(this.#turns.size, Math.ceil(this.#capacity / 2)), 0)
+    return Math.max(this.#capacity - this.#running.size - this.#turns.size, 0)
   }
 
   /** Workers that have time for a block that waits: those with nothing to do, and those whose work {@link #makesWay}. */
@@ -359,6 +356,7 @@ export class Planner<P extends Piece> {
       for (const running of start) this.#running.set(atomKey(running.atom), running)
       this.#left.decided()
     }
+    this.#leftIdle = this.free
     return { start, stop }
   }
 

@@ -38,6 +38,8 @@ export interface SpendingFacts extends UpdateRule {
   readonly gap: number
   /** Undefined at the ledger's head. */
   readonly stepAfter: (number: number) => Step | undefined
+  /** How many blocks after a number this node has proven. */
+  readonly ownAfter: (number: number) => number
   readonly maxLeaves: number
   readonly maxHeaders: number
   readonly merges: boolean
@@ -72,6 +74,7 @@ export class Spending {
   readonly #likely: ReturnType<typeof likelyCosts>
   /** For the tip and each later block: what remains to be bought to settle it, and this node's proofs up to it. */
   readonly #totals = [{ cost: 0n, own: 0 }]
+  #stranded: number | undefined
 
   constructor(facts: SpendingFacts) {
     this.#facts = facts
@@ -83,7 +86,10 @@ export class Spending {
     const { blocksPerUpdate, earnings, gap, maxHeaders, maxLeaves, prices, tip, workers } = this.#facts
     // A merge does not name its prover, so its distance counts.
     const waitingAfter = (number: number): number => atom.kind === "merge" ? atom.from - number : this.#totalTo(atom.from).own - this.#totalTo(number).own
-    if (waitingAfter(gap - 1) >= blocksPerUpdate + workers) return { _tag: "BeyondStop", block: gap }
+    // A strategy may begin with the newest block. Only the next round of blocks is needed to free the later proofs.
+    const isFarBlock = atom.kind === "block" && atom.to >= gap + workers
+    const stranded = isFarBlock ? this.#stranded ??= this.#facts.ownAfter(gap) : waitingAfter(gap - 1)
+    if (stranded >= blocksPerUpdate + workers) return { _tag: "BeyondStop", block: gap }
     if (waitingAfter(tip) >= 2 * maxLeaves + workers) return { _tag: "BeyondStop", block: tip + 1 }
     const why = whyNotBuy(this.#funds, leastCost(prices, this.#productOf(atom.kind, atom.to)), this.allowanceFor(atom).worth)
     // Work at the tip needs no earlier proof. It also finds out when prices have fallen.

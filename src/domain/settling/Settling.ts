@@ -12,14 +12,14 @@ import type { Proof } from "../Proof.ts"
 import { allowedFrom, type Lead } from "../contracts/Lead.ts"
 import { hasFund, rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
-import { leastHeadStart, type Readiness, scaledHeadStart, startsBehind, startsInRun, waitForFaster } from "./RaceOrder.ts"
+import { type Readiness, startsBehind, waitForFaster } from "./RaceOrder.ts"
+import { type RaceFacts, raceWait } from "./RaceWait.ts"
 import { nextHold, type RaiseHold } from "./RaiseHold.ts"
 import { type NoUpdate, planUpdate, type UpdatePlan, type UpdatePolicy } from "./UpdatePlan.ts"
 import { bountyAt } from "../contracts/Turns.ts"
 import { raceTerms, type SubmissionTerms, turnTerms } from "../contracts/UpdateRewards.ts"
-import { type LostRaces, startsYielded } from "./LostRaces.ts"
+import type { LostRaces } from "./LostRaces.ts"
 import type { Waiting } from "./Activity.ts"
-import { fittingWait, type HeadStart, type Place, startsOfLast, takeoverRoom } from "./Takeover.ts"
 import type { Turn } from "./Turn.ts"
 
 /** A live checkpoint beyond the tip. */
@@ -68,6 +68,8 @@ export interface SettlingFacts {
   readonly wantsRaiseOf?: bigint | undefined
   /** For a node that buys its proofs: the pace of a rival that would overtake its proof for L1, in milliseconds (OC-8). */
   readonly outrunBy?: number | undefined
+  /** The last moment at which an earlier transaction kept this node from sending. */
+  readonly busyUntil?: number | undefined
 }
 
 /** What stays the same while a node runs. Times are in milliseconds. */
@@ -170,23 +172,17 @@ const revertOf = (rollup: RollupFacts, { proofDeadline }: ProtocolParameters) =>
   return { step: { _tag: "AnnounceRevert", oldest: checkpoint } as const, isDue: true }
 }
 
-/** The time by which the first goes earlier in a race than the second. */
-const headStartOf = ({ assembly }: SettlingMemory, policy: SettlingPolicy, isImpatient: boolean): HeadStart => {
-  // A node without patience still lets others finish their proofs for L1.
-  const least = leastHeadStart(policy.parameters, policy.headStart, isImpatient)
-  if (policy.scalesHeadStart !== true) return { learned: least, shortest: least }
-  const shortest = least + (policy.statedAssembly ?? 0)
-  return { learned: scaledHeadStart(least, assembly?.took ?? 0, policy.patience), shortest }
-}
-
-/** This node's place in the race. Absent provers get no head start. */
-const placeOf = ({ lostRaces }: SettlingMemory, facts: SettlingFacts, { me, parameters }: SettlingPolicy): Place => {
-  const { absent, now, rollup: { lead, provers, tip } } = facts
+/** What decides this node's wait in the race. Absent provers get no head start. */
+const raceFacts = (
+  { assembly, lostRaces }: SettlingMemory,
+  { absent, busyUntil = -Infinity, now, rollup: { lead, provers, tip } }: SettlingFacts,
+  me: Address,
+  ready: Readiness
+): Omit<RaceFacts, "isImpatient"> => {
   const racers = absent === undefined ? provers : new Set([...provers].filter((prover) => !absent.has(prover)))
   const behind = startsBehind(me, tip.hash, racers)
-  const drawn = startsInRun(lead, me, behind, absent)
-  const all = startsInRun(lead, me, behind + startsYielded(parameters, lostRaces, racers.size, now), absent)
-  return { drawn, yielded: all - drawn, last: startsOfLast(racers.size, lead?.leader !== undefined) }
+  const assemblyTime = assembly?.took ?? 0
+  return { now, racers: racers.size, behind, lead, absent, lostRaces, assemblyTime, busyFor: busyUntil - ready.at }
 }
 
 /** Since when the tip could be continued. Proofs from before the node's start count as old as L1's idle time. */
@@ -309,8 +305,7 @@ export const decideSettling = (before: SettlingMemory, facts: SettlingFacts, pol
   if (led !== undefined && !isTimeToAssemble(led, rollup.timestamp, before, policy)) {
     return decided({ _tag: "Wait", because: led }, { hold, ready })
   }
-  const room = takeoverRoom(parameters, lead?.leader !== undefined)
-  const wait = fittingWait(room, placeOf(before, facts, policy), headStartOf(before, policy, atAnyPrice))
+  const wait = raceWait(policy, { ...raceFacts(before, facts, me, ready), isImpatient: atAnyPrice })
   const forFaster = isDesignated || facts.outrunBy === undefined ? 0 : waitForFaster(facts.outrunBy, patience)
   const until = Math.ceil(ready.at + wait + forFaster)
   const because = { _tag: "OthersGoFirst", first, last, until: until - now + (facts.timeOfDay ?? now) } as const

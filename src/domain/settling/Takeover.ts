@@ -13,8 +13,9 @@ import { rulesOf } from "../contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../contracts/ProtocolParameters.ts"
 import { headStartsBehind, leastHeadStart, scaledHeadStart } from "./RaceOrder.ts"
 
-/** Four slots of L1. */
-const inclusionTime = 48_000
+export const slotTime = 12_000
+
+const inclusionTime = 4 * slotTime
 
 /** With more provers than these, head starts shrink. */
 const plannedProvers = 8
@@ -75,7 +76,8 @@ export interface HeadStart {
  *
  * Rivals control two parts of that wait. They teach the node a long head start by overtaking it late, and they make it
  * yield by outbidding it. So both parts shrink to fit into the room. Neither limit is ever lifted: if the room is too
- * small, the node waits the shortest head start at its drawn place.
+ * small, the node waits the shortest head start at its drawn place. After lost races it waits at least two slots,
+ * because it must see the rival's update before it sends its own.
  *
  * Example: the room is 9 minutes, and the shortest head start 1.4. A node is drawn 3.6 head starts behind, has learned
  * one of 10 minutes, and would yield 3 more. It waits 6.8 minutes instead of 66.
@@ -85,7 +87,8 @@ export const fittingWait = (room: number, { drawn, last, yielded }: Place, { lea
   const fitting = room / (Math.max(drawn + yielded, last) + 1)
   const headStart = Math.max(Math.min(learned, fitting), shortest)
   const latest = room - shortest - inclusionTime
-  return Math.max(Math.min((drawn + yielded) * headStart, latest), drawn * shortest)
+  const leastYield = Math.min(yielded * shortest, 2 * slotTime)
+  return Math.max(Math.min((drawn + yielded) * headStart, latest), drawn * shortest, leastYield)
 }
 
 /**

@@ -27,7 +27,23 @@ export interface ProvingSpeed {
 const provingShare = 0.9
 
 /** The most proofs of a turn that a node runs at once: half of its workers, so that the chain goes on, or else four. */
-export const turnQueue = (workers: number): number => Math.max(Math.ceil(workers / 2), 4)
+const turnQueue = (workers: number): number => Math.max(Math.ceil(workers / 2), 4)
+
+/** What the workers of a turn's holder do. */
+export interface HolderLoad {
+  readonly workers: number
+  /** Those for which no new block and no merge waits. */
+  readonly idle: number
+  /** The running proofs of turns. */
+  readonly turnProofs: number
+  /** Whether the newest block belongs to the holder's own run. */
+  readonly isLeading: boolean
+}
+
+/** Whether a further proof of a turn may begin. It is optional, so it takes only a worker that nothing else needs. */
+export const hasTimeForTurn = ({ idle, isLeading, turnProofs, workers }: HolderLoad): boolean => {
+  return idle > 0 && !isLeading && turnProofs < turnQueue(workers)
+}
 
 /** The time for the proofs of blocks, when so much of the window is left. */
 export const timeForBlocks = ({ assembly }: ProvingSpeed, left: number): number => Math.max(provingShare * left - assembly, 0)

@@ -1,6 +1,12 @@
 /**
- * Runs a market for months, one L1 block at a time. The engine has no rules of its own: the contracts' `step`, the
- * price rule and the node's decisions all come from `src/domain`. So a rule that changes there changes here.
+ * Runs a market for months, one L1 block at a time. The contracts' `step`, the price rule and the node's decisions
+ * come from `src/domain`. So a rule that changes there changes here.
+ *
+ * What a node decides from messages has a stand-in, which `Engines.heavy.test.ts` compares with whole nodes:
+ *
+ * - `Network` and `LedNode` give blocks to workers, in the place of the planner, its hints and its claims.
+ * - `Race` draws the order with a cheaper hash, and knows who is absent without `Presence`.
+ * - `Prover` confirms and replaces transactions by the clock, in the place of the outbox.
  */
 import { Effect } from "effect"
 import { BlockRef } from "../../domain/Block.ts"

@@ -5,6 +5,7 @@ import { type Address, ProofId, toHex32 } from "../../../src/domain/Hash.ts"
 import { atomKey, blockAtom, type Range } from "../../../src/domain/planning/Atom.ts"
 import { defaultHintRules, type Hint } from "../../../src/domain/planning/Hint.ts"
 import { Planner, type PlannerSettings } from "../../../src/domain/planning/Planner.ts"
+import { hasTimeForTurn } from "../../../src/domain/settling/TurnPlan.ts"
 import { explain } from "../../../src/domain/planning/Strategy.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 import { prover } from "../builders.ts"
@@ -264,14 +265,20 @@ describe("ND-5: every atom has a reason", () => {
     assert.deepStrictEqual(one.running.map(({ atom, reason }) => [atom.to, reason._tag]), [[1, "Assigned"], [0, "Turn"]])
     one.endTurn(0)
     assert.deepStrictEqual(started(one.decide(7)), [[1, 2]])
+  })
 
-    const busy = planner({ me: { prover: prover(1), capacity: 4 } })
-    for (let number = -8; number <= 0; number++) busy.beginTurn(number, 0)
-    assert.strictEqual(started(busy.decide(0)).length, 2, "however many there are, half of the workers go on with the chain")
+  it("RW-4: such a proof takes only a worker for which no block waits", () => {
+    const hasTime = ({ load }) => hasTimeForTurn({ ...load, isLeading: false })
+    const busy = planner()
+    const [{ atom }] = busy.decide(0).start
+    assert.isFalse(hasTime(busy))
+    busy.ended(atom)
+    assert.isFalse(hasTime(busy), "the next decision has a block for that worker")
 
-    const large = planner({ me: { prover: prover(1), capacity: 12 } })
-    for (let number = -40; number <= 0 && large.hasRoomForTurn; number++) large.beginTurn(number, 0)
-    assert.lengthOf(large.running, 6, "no block waits behind a queue of them")
+    const large = planner({ me: { prover: prover(1), capacity: 1_000 } })
+    const { length: blocks } = large.decide(0).start
+    for (let number = 0; hasTime(large); number--) large.beginTurn(number, 0)
+    assert.lengthOf(large.running, blocks + 500, "half of the workers stay free for new blocks")
   })
 })
 

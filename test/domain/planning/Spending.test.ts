@@ -94,6 +94,14 @@ describe("OC-8: a buyer stops", () => {
     expect(Math.max(...bought)).toBeLessThanOrEqual(5 + 4 + 2 * 8)
   })
 
+  it("at that limit in any order of jobs, and still buys the blocks that free its proofs", () => {
+    const newestFirst = (jobs) => jobs.toSorted((one, other) => other.to - one.to)
+    const stuck = buyer({ customStrategy: newestFirst, stuck: 1 })
+    expect(stuck.play(patience).next.at(-1).reason).toEqual({ _tag: "BeyondStop", block: 1 })
+    expect(stuck.bought.length).toBeLessThanOrEqual(4 + 3 * 8)
+    expect(buyer({ customStrategy: newestFirst }).play().provenTo.number).toBeGreaterThanOrEqual(2 * 16)
+  })
+
   it("while nothing settles, and goes on afterwards", () => {
     const { planner, play } = buyer()
     expect(play().provenTo.number).toBeLessThanOrEqual(2 * 16 + 2 * 8)

@@ -1,7 +1,11 @@
 /** Whole nodes and the pure functions on the same scenario. */
+import { Effect } from "effect"
 import { expect, it } from "vitest"
+import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../../src/laboratory/market/NodeEngine.ts"
+import { pureEngine } from "../../../src/laboratory/market/PureEngine.ts"
 import { outcomeOf, settingOf } from "./markets.ts"
+import { afterSpike, besideOutbidder } from "./races.ts"
 
 const figuresOf = (
   {
@@ -34,6 +38,26 @@ it.each([
   const agrees = (name) => pure[name] === nodes[name] || Math.abs(Number(pure[name]) / Number(nodes[name]) - 1) <= 0.05
   const differing = Object.keys(pure).filter((name) => !agrees(name))
   expect(differing.map((name) => `${name}: ${pure[name]} and ${nodes[name]}`)).toEqual([])
+}, 600_000)
+
+/** Three provers with one worker each, whom new blocks keep 89 % busy. */
+const busy = (ledRuns) => {
+  const scenario = { duration: "40 minutes", provers: [{ count: 3, workers: 1 }], proving: { time: "32 seconds" } }
+  const terms = { settling: { blocksPerUpdate: 8, maxBlocks: 16 }, market: { highestBaseFee: "100 gwei", ledRuns } }
+  return marketOf(settingOf(1, scenario, terms))
+}
+
+it.each([
+  ["a busy open race", () => busy(false)],
+  ["busy led runs", () => busy(true)],
+  ["a race after a spike", () => afterSpike(1)],
+  ["a race beside an outbidder", () => besideOutbidder("3 hours")]
+])("both engines lose the same races, and agree on latency and profit, in %s", async (_, market) => {
+  const [pure, nodes] = [await Effect.runPromise(pureEngine(market())), await Effect.runPromise(nodeEngine(market()))]
+  const profitOf = ({ provers }) => provers.reduce((sum, { profitPerDay }) => sum + Number(profitPerDay), 0)
+  expect(nodes.lostRaces).toBe(pure.lostRaces)
+  expect(Math.abs(nodes.medianWait / pure.medianWait - 1)).toBeLessThan(0.15)
+  expect(Math.abs(profitOf(nodes) / profitOf(pure) - 1)).toBeLessThan(0.05)
 }, 600_000)
 
 it("whole nodes give the same result for the same seed", async () => {

@@ -50,9 +50,9 @@ export class LedNode implements Proofs {
     this.#heldUp = isDeceived ? believedProofs * usualTime : 0
   }
 
-  get hasTimeForTurn(): boolean {
+  get isLeading(): boolean {
     const { chain, ledger } = this.#world
-    return this.#hasWorker && !this.#leaders.isBusy(chain.state.tip.number, ledger.head)
+    return this.#leaders.isBusy(chain.state.tip.number, ledger.head)
   }
 
   get holdsBack(): boolean {

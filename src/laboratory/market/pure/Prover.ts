@@ -9,9 +9,10 @@ import type { Hold } from "../../../domain/outbox/Activity.ts"
 import type { Bid } from "../../../domain/outbox/Bid.ts"
 import { countedCost, day, type Spending } from "../../../domain/outbox/Budget.ts"
 import { type AccountFacts, firstOffer, type OutboxPolicy, type Weight } from "../../../domain/outbox/NextStep.ts"
-import { usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
+import { claimWorth, usualClaim, usualClaimGasShare } from "../../../domain/settling/Claiming.ts"
 import type { LostRaces } from "../../../domain/settling/LostRaces.ts"
 import type { Readiness } from "../../../domain/settling/RaceOrder.ts"
+import type { HolderLoad } from "../../../domain/settling/TurnPlan.ts"
 import { defaultConfirmations } from "../../../chains/JoinFile.ts"
 import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import { allowanceAt, draw, nothingDrawn } from "../../../domain/planning/LossAllowance.ts"
@@ -42,6 +43,8 @@ export class Prover {
   #lowOfferAt: number | undefined
   /** A node sends one transaction at a time. */
   #confirmedAt = 0
+  /** When its latest proofs for turns are done. */
+  #turnProofs: Array<number> = []
 
   constructor(address: Address, group: Group, chain: Chain, books: Books) {
     this.address = address
@@ -64,6 +67,26 @@ export class Prover {
   /** Whether it can have a transaction in this L1 block. */
   get canSend(): boolean {
     return this.#chain.second >= this.#confirmedAt && !this.group.isAway(this.#chain.second)
+  }
+
+  /** When its node sees the last confirmation of its last transaction, without the time to notice an L1 block. */
+  get busyUntil(): number {
+    return this.#confirmedAt - slot
+  }
+
+  /** Ask after the workers have taken this L1 block's new work. */
+  get load(): Omit<HolderLoad, "isLeading"> {
+    const { second } = this.#chain
+    const idle = this.workers.filter((freeAt) => freeAt <= second).length
+    this.#turnProofs = this.#turnProofs.filter((doneAt) => doneAt > second)
+    return { workers: this.workers.length, idle, turnProofs: this.#turnProofs.length }
+  }
+
+  /** {@link prove} for a turn. */
+  proveAgain(work: number, from: number): number {
+    const doneAt = this.prove(work, from)
+    this.#turnProofs.push(doneAt)
+    return doneAt
   }
 
   /**
@@ -138,7 +161,8 @@ export class Prover {
     const { second, state: { vault } } = this.#chain
     const { claimAtLeast = usualClaim } = this.group.settling
     const [{ credit }, cost] = [accountOf(vault, this.address), this.#chain.costOf(claimGas)]
-    if (credit < claimAtLeast || usualClaimGasShare * cost > credit) return
+    const worth = claimWorth(credit, { claimAtLeast, claimGasShare: usualClaimGasShare }, undefined)
+    if (worth === undefined || cost > worth) return
     this.#chain.call({ _tag: "Claim", sender: this.address, at: this.#chain.at, account: this.address, refused: false })
     this.#books.post(this.address, "gas", second, cost)
   }

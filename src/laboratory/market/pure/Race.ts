@@ -11,9 +11,10 @@ import { payeeGas } from "../../../domain/fees/StorageGas.ts"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { emptyGas } from "../../../domain/outbox/TransactionSize.ts"
 import { remembered } from "../../../domain/Remembered.ts"
-import { afterRace, startsYielded } from "../../../domain/settling/LostRaces.ts"
+import { afterRace } from "../../../domain/settling/LostRaces.ts"
 import { silence } from "../../../domain/settling/Presence.ts"
-import { headStartsBehind, heldBack, leastHeadStart, released, startsInRun } from "../../../domain/settling/RaceOrder.ts"
+import { headStartsBehind, heldBack, released } from "../../../domain/settling/RaceOrder.ts"
+import { raceWait } from "../../../domain/settling/RaceWait.ts"
 import { decideSettling, type RollupFacts, type SettlingMemory, type SettlingPolicy, type Submit } from "../../../domain/settling/Settling.ts"
 import { chooseUpdate, type UpdateChoice } from "../../../domain/settling/UpdateChoice.ts"
 import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
@@ -231,14 +232,23 @@ export class Race {
 
   /** When each prover would send the update. The order of the race begins at a place that is drawn for each tip. */
   #racersOf(proposal: Proposal): ReadonlyArray<Racer> {
-    const { atAnyPrice, proofs, provers } = proposal
-    const { lead, second, state: { parameters, tip } } = this.#chain
+    const { atAnyPrice, proofs, provers, settler } = proposal
+    const { lead, second, state: { tip } } = this.#chain
+    const { encodeTime, statedTimes } = this.#market
     const earliest = Math.max(second - slot + noticeTime, ...proofs.map(({ doneAt }) => doneAt))
-    const { headStart: given } = provers[0]!.group.settling
-    const headStart = leastHeadStart(parameters, given && Duration.toMillis(given), atAnyPrice) / 1_000
+    const { settling: { headStart: given }, speed } = provers[0]!.group
+    const policy = {
+      ...settler.policy,
+      headStart: given && Duration.toMillis(given),
+      scalesHeadStart: given === undefined && encodeTime !== undefined,
+      statedAssembly: statedTimes.submission
+    }
     const absent = lead && this.#absent
     const all = this.#places.size
     const first = Math.floor(this.#draws(tip.number) * all)
+    const assemblyTime = 1_000 * (encodeTime ?? 0) / speed
+    const racers = all - (absent?.size ?? 0)
+    const race = { now: 1_000 * second, racers, lead, absent, assemblyTime, isImpatient: atAnyPrice }
     return provers.map((prover) => {
       const before = absent ? this.#drawnBefore(prover, absent) : (this.#places.get(prover)! + first) % all
       // A prover that has switched its head start off outbids the others.
@@ -246,8 +256,9 @@ export class Race {
       const ready = prover.ready?.of === tip.hash ? prover.ready : { of: tip.hash, at: earliest }
       const isReleased = ready.isHeld && prover.canSend && Result.isSuccess(this.#choose(proposal, prover).bid)
       prover.ready = isReleased ? released(ready, earliest) : ready
-      const starts = headStartsBehind(before) + startsYielded(parameters, prover.lostRaces, all, 1_000 * second)
-      const wait = startsInRun(lead, prover.address, starts, absent) * headStart
+      const busyFor = 1_000 * (prover.busyUntil + noticeTime - prover.ready.at)
+      const own = { behind: headStartsBehind(before), lostRaces: prover.lostRaces, busyFor }
+      const wait = raceWait({ ...policy, me: prover.address }, { ...race, ...own }) / 1_000
       const sendsAt = Math.max(earliest, prover.ready.at + wait) + moment * tie
       return { ...proposal, prover, sendsAt }
     })

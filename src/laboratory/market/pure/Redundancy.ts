@@ -7,7 +7,7 @@ import type { Emission } from "../../../domain/contracts/Emission.ts"
 import { redundantEarnings, type StatedTransition } from "../../../domain/contracts/Transition.ts"
 import { redundantGas } from "../../../domain/fees/CallGas.ts"
 import type { Leaf } from "../../../domain/Proof.ts"
-import { blocksThatFit, planTurn, type ProvingSpeed, timeForBlocks, type TurnBlock } from "../../../domain/settling/TurnPlan.ts"
+import { blocksThatFit, hasTimeForTurn, planTurn, type ProvingSpeed, timeForBlocks, type TurnBlock } from "../../../domain/settling/TurnPlan.ts"
 import type { Books } from "../Books.ts"
 import type { Market } from "../Market.ts"
 import { type Chain, slot, systemId } from "./Chain.ts"
@@ -104,11 +104,12 @@ export class Redundancy {
     const [{ blocks, dueAt, holder, missing, network }, { second }] = [turn, this.#chain]
     const from = turn.provenAt === undefined ? second : second - slot
     turn.provenAt ??= second
-    while (missing.length > 0 && (network.hasTimeForTurn || from > dueAt)) {
+    const isLeading = network.isLeading === true
+    while (missing.length > 0 && (hasTimeForTurn({ ...holder.load, isLeading }) || from > dueAt)) {
       const position = missing.shift()!
       const work = this.#workOf(turn, position)
       if (Math.max(from, Math.min(...holder.workers)) + work / holder.group.speed > dueAt) continue
-      turn.provenAt = Math.max(turn.provenAt, holder.prove(work, from))
+      turn.provenAt = Math.max(turn.provenAt, holder.proveAgain(work, from))
       blocks[position] = { ...blocks[position]!, has: "own" }
     }
     if (missing.length === 0) turn.looksAt = turn.provenAt

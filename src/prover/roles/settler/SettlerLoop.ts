@@ -95,6 +95,7 @@ export class SettlerLoop {
   #outbox: OutboxState | undefined
   #activity: Activity = { _tag: "Starting" }
   #updateEndedAt = -Infinity
+  #busyUntil = -Infinity
   #hasBegun = false
 
   constructor(policy: SettlingPolicy, facts: FactReader, memory: SettlingMemory, show: Show) {
@@ -119,6 +120,7 @@ export class SettlerLoop {
     const { balance = null, lastEnded, obstacle, pending } = outbox
     // The first state's transaction has ended before this settler began.
     if (lastEnded !== undefined && lastEnded !== (this.#outbox ?? outbox).lastEnded) yield* this.#conclude(lastEnded)
+    if (this.#outbox?.pending !== undefined) this.#busyUntil = yield* uptime
     this.#outbox = outbox
     const { outgoing } = pending ?? {}
     const inFlight = outgoing && { kind: outgoing.kind, subject: outgoing.subject, hash: outgoing.newest.hash }
@@ -158,7 +160,7 @@ export class SettlerLoop {
   readonly #step = Effect.fnUntraced(function*(this: SettlerLoop, seen: Rollup, known: PlannerView, tick: number) {
     yield* this.#dropOutdated(seen)
     const facts = yield* this.#facts.read(seen, known)
-    const decision = decideSettling(this.#memory, facts, this.#policy)
+    const decision = decideSettling(this.#memory, { ...facts, busyUntil: this.#busyUntil }, this.#policy)
     const [{ step }, state, outbox] = [decision, this.#state, yield* Outbox]
     this.#memory = decision.memory
     outbox.setOverdue(decision.atAnyPrice)
