@@ -119,7 +119,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The strategy function of a program that embeds the node has thrown, or has returned a job that it was not offered."
+          summary: "The strategy function of a program that embeds the node has thrown, has returned a job that it was not offered, or is slow."
           description: "Correct the function that your program passes as `strategy`, and restart the program. Until then, the node keeps calling it."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumProverFailing

@@ -8,7 +8,7 @@
  * By default, neighbours are put together byte to byte, which is no work. With `mergeTime` merging takes time, and the bytes also name the
  * mergers.
  */
-import { Context, Duration, Effect, Layer, Ref, Semaphore } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Ref, Semaphore } from "effect"
 import { concatHex, encodeAbiParameters, keccak256, size, slice, stringToHex } from "viem/utils"
 import { BlockRef, type Header } from "../domain/Block.ts"
 import type { BlockWitness } from "../domain/BlockWitness.ts"
@@ -135,6 +135,8 @@ export interface ModelProofsOptions {
   readonly timeLimit?: Duration.Duration
   /** What the system says of its proofs' times. Default: nothing. */
   readonly usualTimes?: ProofTimes
+  /** Hears how long a machine has worked on a proof, finished or not. */
+  readonly onWorked?: (millis: number) => void
   /** How long one link of an ancestry proof takes. */
   readonly linkTime: Duration.Duration
   /** By how much a proof may take longer, by chance: 0.1 for up to a tenth. */
@@ -192,9 +194,16 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     return Duration.millis(Math.round(Duration.toMillis(time) * (1 + (options.jitter * thousandth) / 1_000)))
   }
 
+  const work = (time: Duration.Duration): Effect.Effect<void> =>
+    Effect.acquireUseRelease(
+      Clock.currentTimeMillis,
+      () => Effect.sleep(time),
+      (began) => Effect.map(Clock.currentTimeMillis, (now) => options.onWorked?.(now - began))
+    )
+
   /** The time that a proof of proofs takes. */
   const recursively = (time: Duration.Duration | undefined, ...what: ReadonlyArray<string>) =>
-    time === undefined ? Effect.void : machines.withPermits(1)(Effect.sleep(stretched(time, ...what)))
+    time === undefined ? Effect.void : machines.withPermits(1)(work(stretched(time, ...what)))
 
   /**
    * Makes one proof of neighbours.
@@ -228,7 +237,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
       yield* onProgress({ fraction: 0, stage: "proving" })
       yield* Ref.update(prover.begun, (all) => [...all, header.number])
       const time = (yield* Ref.get(prover.blockTime))(witness)
-      yield* Effect.sleep(stretched(time, account, header.number)).pipe(
+      yield* work(stretched(time, account, header.number)).pipe(
         Effect.onInterrupt(() => Ref.update(prover.interrupted, (all) => [...all, header.number]))
       )
       const failed = (yield* Ref.get(prover.failure))(header.number)
@@ -239,7 +248,7 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
       yield* onProgress({ fraction: 0, stage: "proving" })
       const meets = headers.filter((_, i) => i % (options.linkHeaders - 1) === 0 && i > 0 && i < headers.length - 1).map(({ hash }) => hash)
       const [end, checkpointBlock] = [headers[0]!.hash, headers[headers.length - 1]!.hash]
-      yield* Effect.sleep(stretched(Duration.times(options.linkTime, meets.length + 1), "ancestry", end))
+      yield* work(stretched(Duration.times(options.linkTime, meets.length + 1), "ancestry", end))
       return new AncestryProof({ system: id, end, via: meets, checkpointBlock, bytes: linksProof([end, ...meets, checkpointBlock]) })
     }, machines.withPermits(1)),
     merge: (left, right, merger) => merged([left, right], [left.statement, right.statement], merger),

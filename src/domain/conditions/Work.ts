@@ -61,9 +61,12 @@ export const workConditions = {
   StrategyFailing: kind({
     severity: "warning",
     expires: "2 minutes",
-    meaning: "The strategy function of a program that embeds the node has thrown, or has returned a job that it was not offered.",
-    facts: { failure: Schema.String },
-    message: ({ failure }) => `the strategy function has failed, so the node has started none of its jobs: ${failure}`,
+    meaning: "The strategy function of a program that embeds the node has thrown, has returned a job that it was not offered, or is slow.",
+    facts: { failure: Schema.String, isSlow: Schema.optionalKey(Schema.Boolean) },
+    message: ({ failure, isSlow }) =>
+      isSlow
+        ? `the strategy function is slow, and the node does nothing else while it runs: ${failure}. Its answer counts`
+        : `the strategy function has failed, so the node has started none of its jobs: ${failure}`,
     cure: () => "Correct the function that your program passes as `strategy`, and restart the program. Until then, the node keeps calling it."
   }),
   ProverFailing: kind({

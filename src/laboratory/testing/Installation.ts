@@ -1,8 +1,9 @@
 /**
  * The proof system that a test's prover has installed: the modelled one, the rollup's, or one of its own.
  */
-import { type Duration, Effect, type Layer, Scope } from "effect"
+import { Duration, Effect, type Layer, Scope } from "effect"
 import type { L1 } from "../../chains/l1/L1.ts"
+import type { BlockWitness } from "../../domain/BlockWitness.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import type { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { layer as modelledLayer, modelProofSystems, modelVerifyingKeys } from "../ModelProofs.ts"
@@ -17,12 +18,23 @@ export interface Installation {
   readonly named: (l1: L1["Service"]) => L1["Service"]
   /** Installs the rollup's newest release. The node must be stopped. */
   readonly upgrade: Effect.Effect<void>
+  /** How long the modelled system's workers have worked, in sum. */
+  readonly busyTime: Effect.Effect<Duration.Duration>
 }
+
+/** The time for any block, or a function of a block's prover gas. */
+export type ProvingTime = Duration.Input | ((proverGas: bigint) => Duration.Input)
+
+const blockTimeOf = Effect.fnUntraced(function*(provingTime: ProvingTime) {
+  const timeOf = (gas: bigint) => durationOf("provingTime", typeof provingTime === "function" ? provingTime(gas) : provingTime)
+  yield* timeOf(1n)
+  return ({ header }: BlockWitness): Duration.Duration => Effect.runSync(timeOf(header.proverGasUsed))
+})
 
 interface Choices<E> {
   readonly name: string
   readonly workers: number
-  readonly provingTime?: Duration.Input | undefined
+  readonly provingTime?: ProvingTime | undefined
   readonly proofSystem?: Layer.Layer<ProofSystem, E> | undefined
 }
 
@@ -40,9 +52,11 @@ export const install = Effect.fnUntraced(function*<E>(
   if (!hasRollupSystem && proofSystem !== undefined) {
     yield* Effect.logWarning("L1 may trust this prover's own verifier: give `TestRollup.layer` the rollup's `proofSystem`")
   }
-  const time = yield* durationOf("provingTime", provingTime ?? "10 seconds")
+  const blockTime = yield* blockTimeOf(provingTime ?? "10 seconds")
   const own = proofSystem && (yield* buildSystem(proofSystem))
-  const machines = { seed: name, capacity: workers, blockTime: () => time, maxLeaves: maxBlocksIn(terms) }
+  let worked = 0
+  const onWorked = (millis: number): void => void (worked += millis)
+  const machines = { seed: name, capacity: workers, blockTime, onWorked, maxLeaves: maxBlocksIn(terms) }
 
   const modelled = (keys: string): Effect.Effect<System, never, Scope.Scope> => {
     const model = buildSystem(modelledLayer({ ...machines, keysOf: () => keys, ...mergeTime && { mergeTime } }))
@@ -61,5 +75,8 @@ export const install = Effect.fnUntraced(function*<E>(
     for (const member of Object.keys(system)) Reflect.deleteProperty(system, member)
     Object.assign(system, next)
   })
-  return { system, upgrade, named: (l1) => ({ ...l1, proofSystems: { [system.id]: modelProofSystems[testSystem] } }) }
+  const busyTime = hasRollupSystem || own !== undefined
+    ? Effect.die(new Error("`busyTime` counts only the modelled proof system's work: measure inside your `proofSystem`"))
+    : Effect.sync(() => Duration.millis(worked))
+  return { system, upgrade, busyTime, named: (l1) => ({ ...l1, proofSystems: { [system.id]: modelProofSystems[testSystem] } }) }
 })

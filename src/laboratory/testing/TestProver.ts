@@ -34,7 +34,7 @@ import { sendAs } from "../ModelConsensus.ts"
 import { over } from "../ModelL1.ts"
 import type { OperatorSettings } from "../OperatorSettings.ts"
 import { makeOperator, type Operator } from "../Simulation.ts"
-import { install } from "./Installation.ts"
+import { install, type ProvingTime } from "./Installation.ts"
 import type { Lockstep } from "./Lockstep.ts"
 import { testSystem } from "./OwnProofs.ts"
 import { SystemOption } from "./Releases.ts"
@@ -50,6 +50,8 @@ export interface TestProver extends ProverService<never> {
   readonly crash: (role: RoleName) => Effect.Effect<void>
   /** Stops the node, installs the rollup's newest keys and proof system, and starts the node again. */
   readonly upgrade: Effect.Effect<void>
+  /** How long its workers have spent on proofs that have ended, cancelled ones included. Needs the modelled proof system. */
+  readonly busyTime: Effect.Effect<Duration.Duration>
   /** Its roles, as `connectToNode` provides them. Their calls fail with `NodeLost` once it has been stopped for a minute. */
   readonly roles: Layer.Layer<NodeRoles | Settlements, NodeLost>
 }
@@ -58,8 +60,8 @@ export interface TestProver extends ProverService<never> {
 export interface TestProverOptions<E = never> extends Pick<ProverConfig, "work" | "settling" | "flagging"> {
   /** Whether it registers on L1, so that it gets turns. Default: true. */
   readonly registered?: boolean
-  /** How long the modelled proof system takes for a block. Default: 10 seconds. */
-  readonly provingTime?: Duration.Input
+  /** How long the modelled proof system takes for any block, or a function of its prover gas. Default: 10 seconds. */
+  readonly provingTime?: ProvingTime
   /** How many proofs the modelled proof system makes at once. Default: 1. */
   readonly workers?: number
   /**
@@ -169,7 +171,8 @@ export const startProver = Effect.fnUntraced(
     }
     const upgrade = Effect.all([stop, installed.upgrade, start], { discard: true })
     const roles = Layer.effectContext(Effect.provideContext(connectInStep(inStep), transport))
-    const prover: TestProver = { ...service, start: asProver(start), stop: asProver(stop), upgrade: asProver(upgrade), crash, roles }
+    const actions = { start: asProver(start), stop: asProver(stop), upgrade: asProver(upgrade), crash }
+    const prover: TestProver = { ...service, ...actions, roles, busyTime: installed.busyTime }
     return prover
   },
   (effect, { models }, inStep, name) => {

@@ -1,6 +1,8 @@
 /**
  * Guards the planner against a program's strategy function. A faulty answer counts as empty and raises an alarm, so the
  * planner keeps running, and still settles, leads its runs and makes redundant proofs.
+ *
+ * The function blocks the node's only thread. So the node reuses its answers, and raises the alarm for a slow call too.
  */
 import { Effect, Predicate, Schema } from "effect"
 import { inspect } from "node:util"
@@ -41,27 +43,57 @@ const ask = (strategy: CustomStrategy, jobs: ReadonlyArray<OpenJob>): ReadonlyAr
 export interface CheckedStrategy {
   /** Never throws, and returns only offered jobs, each at most once. */
   readonly choose: CustomStrategy
-  /** Raises an alarm if an answer since the last report was faulty. */
+  /** Raises an alarm if an answer since the last report was faulty or slow. */
   readonly report: Effect.Effect<void>
 }
 
-export const checkStrategy = Effect.fnUntraced(function*(strategy: CustomStrategy): Effect.fn.Return<CheckedStrategy, never, Alarms> {
+/** The milliseconds for which the same jobs get the same answer. */
+const answerLasts = 60_000
+
+/** A plan and its explanation may offer different jobs. */
+const answersKept = 4
+
+/** A call that takes more milliseconds is slow. */
+const slowCall = 250
+
+const keyOf = (jobs: ReadonlyArray<OpenJob>): string => jobs.map((job) => Object.values(job).join()).join(";")
+
+/** @param now in milliseconds */
+export const checkStrategy = Effect.fnUntraced(function*(
+  strategy: CustomStrategy,
+  now: () => number
+): Effect.fn.Return<CheckedStrategy, never, Alarms> {
   const alarms = yield* Alarms
-  let unreported: string | undefined
+  let unreported: { readonly failure: string; readonly isSlow?: boolean } | undefined
+  let answers: ReadonlyArray<{ readonly key: string; readonly at: number; readonly jobs: ReadonlyArray<OpenJob> }> = []
+
+  const call: CustomStrategy = (jobs) => {
+    // A blocked thread takes real time, also under a test's Clock.
+    const began = performance.now()
+    try {
+      const answer = ask(strategy, jobs)
+      const took = Math.round(performance.now() - began)
+      if (took > slowCall) unreported ??= { failure: `one call took ${took} ms`, isSlow: true }
+      return answer
+    } catch (error) {
+      unreported = { failure: describeError(error instanceof Error ? error : inspect(error)) }
+      return []
+    }
+  }
   return {
     choose: (jobs) => {
-      try {
-        return ask(strategy, jobs)
-      } catch (error) {
-        unreported = describeError(error instanceof Error ? error : inspect(error))
-        return []
-      }
+      const key = keyOf(jobs)
+      const known = answers.find((answer) => answer.key === key && now() - answer.at < answerLasts)
+      if (known !== undefined) return known.jobs
+      const answer = { key, at: now(), jobs: call(jobs) }
+      answers = [answer, ...answers].slice(0, answersKept)
+      return answer.jobs
     },
     // The alarm expires by itself, so a function that fails only at some jobs does not switch it on and off.
     report: Effect.suspend(() => {
-      const failure = unreported
+      const fault = unreported
       unreported = undefined
-      return failure === undefined ? Effect.void : alarms.observe("the strategy function", { _tag: "StrategyFailing", failure })
+      return fault ? alarms.observe("the strategy function", { _tag: "StrategyFailing", ...fault }) : Effect.void
     })
   }
 })

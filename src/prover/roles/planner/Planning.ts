@@ -99,7 +99,7 @@ export class Planning {
     const [options, proofs, pool] = [yield* PlannerOptions, yield* ProofSystem, yield* ProverPool]
     const [{ account }, time, purchases] = [yield* L1, yield* SteadyTime.make, yield* Purchases]
     const losses = yield* openAllowance(time.now)
-    const custom = options.customStrategy && (yield* checkStrategy(options.customStrategy))
+    const custom = options.customStrategy && (yield* checkStrategy(options.customStrategy, time.now))
     const settings = { ...settingsOf(options, account, proofs), buys: purchases !== undefined, customStrategy: custom?.choose }
     const storedPace = yield* openPace
     const planner = new LedgerPlanner({ ...settings, paceRecord: storedPace.record }, time.now(), losses.charges)

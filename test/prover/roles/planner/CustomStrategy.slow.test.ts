@@ -1,6 +1,6 @@
 /** A program's strategy function in whole nodes. */
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { TestRollup } from "../../../../src/testing/index.ts"
 
@@ -129,4 +129,34 @@ for (const [fault, [answer, reason]] of Object.entries(faulty)) {
 story("a strategy's name is refused in the place of the function", {}, function*(rollup) {
   const { message } = yield* Effect.flip(rollup.startProver("alice", { strategy: "greedy" }))
   assert.match(message, /belongs in `work\.strategy`/)
+})
+
+story("a function that declines is asked about the same jobs once a minute", {}, function*(rollup) {
+  let calls = 0
+  yield* rollup.startProver("alice", { strategy: () => (calls++, []) })
+  yield* rollup.makeBlocks(4)
+  yield* TestClock.adjust("1 minute")
+  calls = 0
+  yield* TestClock.adjust("5 minutes")
+  assert.closeTo(calls, 5, 1)
+})
+
+story("a slow function raises the alarm, and its answer counts", {}, function*(rollup) {
+  const blockThread = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300)
+  const alice = yield* rollup.startProver("alice", { strategy: (jobs) => (blockThread(), jobs) })
+  yield* rollup.makeBlocks(1)
+  yield* TestClock.adjust("30 seconds")
+  assert.strictEqual((yield* alice.status).chain.provenTo.number, 1)
+  assert.match((yield* alice.alarms).find(({ code }) => code === "StrategyFailing").message, /is slow.* took \d+ ms/)
+})
+
+story("a prover's busy time follows a proving time that depends on the gas", {}, function*(rollup) {
+  const alice = yield* rollup.startProver("alice", { provingTime: (gas) => Number(gas) / 10 })
+  yield* rollup.makeBlocks(3, { proverGas: 100_000n })
+  yield* rollup.makeBlocks(1, { proverGas: 500_000n })
+  yield* TestClock.adjust("3 minutes")
+  assert.strictEqual(Duration.toSeconds(yield* alice.busyTime), 3 * 10 + 50)
+
+  const refused = yield* Effect.flip(rollup.startProver("bob", { provingTime: () => "soon" }))
+  assert.match(refused.message, /provingTime.*give a duration/)
 })
