@@ -17,6 +17,7 @@ import { ledParts } from "./market/led.ts"
 import { longRuns, slowBatchesAmongNodes } from "./market/longRuns.ts"
 import { outlook } from "./market/outlook.ts"
 import type { Part } from "./market/Part.ts"
+import { picking } from "./market/picking.ts"
 import { price } from "./market/price.ts"
 import { redundancy } from "./market/redundancy.ts"
 import { relay, sharing } from "./market/sharing.ts"
@@ -43,6 +44,7 @@ const parts: Readonly<Record<string, Part>> = {
   outlook,
   sharing,
   relay,
+  picking,
   ...ledParts,
   "led-long": longRuns,
   "led-slow-batches-nodes": slowBatchesAmongNodes,
@@ -60,6 +62,7 @@ const runOnce: ReadonlyArray<string> = [
   "redundancy",
   "one-provider",
   "outlook",
+  "picking",
   "led-chance",
   "led-chance-books",
   "led-chance-spikes",

@@ -29,6 +29,9 @@ const creditsOf = (method: string): number => {
 /** The daily credits of Infura's plans. The manual names the plan that each place in `l1.url` needs. */
 const plans = { free: 3_000_000, developer: 15_000_000 }
 
+/** The second provider confirms every block and every event, which takes requests of its own. */
+const mostRequests = { "one-provider": 29_000, "two-providers": 37_500 }
+
 /** Counts requests by method, and credits by provider. It notes when the node first saw each block. */
 class Meter {
   readonly byMethod = new Map<string, number>()
@@ -131,7 +134,7 @@ export const bench: Bench = {
         return median(found.map((run) => run[figure]))
       }
       return [
-        { id: `${name}-requests`, value: of("requests"), unit: "a day", atMost: 35_000 },
+        { id: `${name}-requests`, value: of("requests"), unit: "a day", atMost: mostRequests[name] },
         // A node that settles less would need fewer requests. The last update may fall outside the span.
         {
           id: `${name}-blocks-settled`,
