@@ -11,10 +11,14 @@ import { toAddress } from "../../domain/Hash.ts"
 import { editionOf, markOf } from "../config/Defaults.ts"
 import type { Deployable } from "./Deployable.ts"
 
-export const anotherRollup = "To begin another rollup, deploy from a new folder, with a copy of rollup.json."
+export const anotherRollup = "To begin another rollup, deploy from a new folder, with copies of rollup.json and of " +
+  "the files that it names."
+
+const lostJoin = "is missing, and only it says where the rollup starts and how validators cut its batches. " +
+  "One that is written anew can differ from theirs: copy it from a validator or a prover, and deploy again"
 
 /** It also finds the registry in a damaged file, in a Safe's file of a proposal, and in the name of a stored view. */
-const registryPattern = /(?:registry\\?"\s*:\s*\\?"|"rollup \S+ \d+ )(0x[\da-f]{40})/i
+const registryPattern = /(?:"registry\\?"\s*:\s*\\?"|"rollup \S+ \d+ )(0x[\da-fA-F]{40})/
 
 const liveRegistryIn = Effect.fnUntraced(function*(path: string) {
   const text = yield* Effect.orElseSucceed((yield* FileSystem.FileSystem).readFileString(path), () => "")
@@ -25,9 +29,11 @@ const liveRegistryIn = Effect.fnUntraced(function*(path: string) {
 })
 
 /** Restores addresses.json from a live rollup's join.json, and returns true then. Fails if a rollup could be lost. */
-export const lookForLiveRollup = Effect.fnUntraced(function*({ at, options }: Deployable, dryRun: boolean) {
+export const lookForLiveRollup = Effect.fnUntraced(function*({ at, file, options }: Deployable, dryRun: boolean) {
   const names = (yield* (yield* FileSystem.FileSystem).readDirectory(at("."))).filter((name) => name.includes(".json"))
   const known = names.includes("addresses.json") ? yield* readDeployment(at("addresses.json")) : undefined
+  const hasRecord = names.includes("join.json") || names.includes("deployment.json")
+  if (known && file.source && !hasRecord) yield* Effect.logWarning(`${at("join.json")} ${lostJoin}`)
   for (const name of ["join.json", ...known === undefined ? names : []]) {
     const registry = yield* liveRegistryIn(at(name))
     if (registry === undefined || registry === known?.registry) continue

@@ -77,8 +77,11 @@ describe("lignum deploy", () => {
         }
         assert.strictEqual(yield* sent, transactions)
 
-        // An addresses.json of another rollup does not replace the live one's join.json.
+        // An OP Stack chain's registry is no rollup of lignum.
+        writeFileSync(at("l1-deployments.json"), JSON.stringify({ AnchorStateRegistry: registry }))
         yield* deploy
+
+        // An addresses.json of another rollup does not replace the live one's join.json.
         writeFileSync(at("join.json"), join)
         assert.include(yield* refusal, `join.json names the registry ${registry}`)
 

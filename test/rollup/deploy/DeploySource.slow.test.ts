@@ -2,7 +2,7 @@
 /** What `deploy` writes for a rollup with a source, and how a node compares its keys with it. */
 import { assert } from "@effect/vitest"
 import { Effect, Logger } from "effect"
-import { readFileSync, writeFileSync } from "node:fs"
+import { readFileSync, rmSync, writeFileSync } from "node:fs"
 import { toHex } from "viem/utils"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
@@ -45,6 +45,18 @@ live("a new join.json has `closeOnPause` and `settleWithin`, and one of 0.4.0 ge
     configureSource(its, { closeOnPause: false })
     const warned = Effect.provideService(ShowPreview, ({ warnings }) => Effect.die(warnings.join()))
     assert.include(yield* Effect.catchDefect(warned(deployed), Effect.succeed), "turns `source.closeOnPause` off")
+  }))
+
+live("warns if join.json is lost, because a new one can cut batches otherwise", (its) =>
+  Effect.gen(function*() {
+    const lines: Array<string> = []
+    const deploy = Effect.provide(its.deploy, Logger.layer([Logger.make(({ message }) => lines.push(String(message)))]))
+    configureSource(its)
+    yield* deploy
+    assert.notInclude(lines.join(), "join.json is missing")
+    rmSync(its.at("join.json"))
+    yield* deploy
+    assert.match(lines.join(), /join\.json is missing, .* copy it from a validator or a prover/)
   }))
 
 live("where a node's keys differ from those in its file, L1 decides, and the node waits for it", (its) =>
