@@ -23,7 +23,7 @@ export const RollupMemory = Context.Reference<RollupMemory | undefined>("lignum/
   defaultValue: () => undefined
 })
 
-/** Increase this number when the fold or its events change. Stored states of other versions are ignored. */
+/** Increase this number if the fold cannot continue an earlier state. Stored states of other versions are ignored. */
 const version = 7
 
 /** Number of L1 blocks between two stored states. */
