@@ -86,6 +86,11 @@ export class ViewCheck {
     return state === this.#agreed?.state && this.#dispute === undefined ? { ...this.#agreed, block } : undefined
   }
 
+  /** Makes the next reading due. */
+  expire(): void {
+    this.#full = undefined
+  }
+
   /** Whether it is time to look for events that the logs lack. */
   isDue({ block }: Reading): Effect.Effect<boolean> {
     return Effect.map(uptime, (now) => {

@@ -15,7 +15,7 @@ export const watchFund = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, never, Alarms | L1 | RollupView> {
   const alarms = yield* Alarms
   const l1 = yield* L1
-  const { changes } = yield* RollupView
+  const { changes, expectDeposit } = yield* RollupView
 
   const areProofsRefused = Stream.runHead(alarms.changes).pipe(
     Effect.map(Option.exists((active) => active.some(({ cause }) => cause._tag === "ProofsNotTaken")))
@@ -29,6 +29,7 @@ export const watchFund = Effect.fnUntraced(function*(
     // A wind-down empties the fund, and no deposit would bring an update.
     if (yield* areProofsRefused) return yield* alarms.observe("the fund", undefined)
     const needed = fullUpdateCost(rules, (yield* l1.gasMarket).baseFee)
+    if (holds < needed) expectDeposit?.()
     yield* alarms.observe("the fund", holds < needed ? { _tag: "SettlementFundLow", holds, needed } : undefined)
   })
 
