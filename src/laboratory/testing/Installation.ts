@@ -26,7 +26,13 @@ export interface Installation {
 export type ProvingTime = Duration.Input | ((proverGas: bigint) => Duration.Input)
 
 const blockTimeOf = Effect.fnUntraced(function*(provingTime: ProvingTime) {
-  const timeOf = (gas: bigint) => durationOf("provingTime", typeof provingTime === "function" ? provingTime(gas) : provingTime)
+  const timeOf = (gas: bigint): Effect.Effect<Duration.Duration, ConfigurationUnusable> => {
+    if (typeof provingTime !== "function") return durationOf("provingTime", provingTime)
+    const time = provingTime(gas)
+    // Effect reads NaN as zero, and a quotient such as `gas / 30_000n` as nanoseconds. Proofs would then be free.
+    const isSlip = typeof time === "bigint" || Number.isNaN(time)
+    return durationOf(`provingTime(${gas}n)`, isSlip ? Infinity : time)
+  }
   yield* timeOf(1n)
   return ({ header }: BlockWitness): Duration.Duration => Effect.runSync(timeOf(header.proverGasUsed))
 })

@@ -60,7 +60,7 @@ export interface TestProver extends ProverService<never> {
 export interface TestProverOptions<E = never> extends Pick<ProverConfig, "work" | "settling" | "flagging"> {
   /** Whether it registers on L1, so that it gets turns. Default: true. */
   readonly registered?: boolean
-  /** How long the modelled proof system takes for any block, or a function of its prover gas. Default: 10 seconds. */
+  /** The modelled proof system's time for a block, or a function that returns it for any gas. Default: 10 seconds. */
   readonly provingTime?: ProvingTime
   /** How many proofs the modelled proof system makes at once. Default: 1. */
   readonly workers?: number

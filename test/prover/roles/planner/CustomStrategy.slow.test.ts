@@ -156,7 +156,17 @@ story("a prover's busy time follows a proving time that depends on the gas", {},
   yield* rollup.makeBlocks(1, { proverGas: 500_000n })
   yield* TestClock.adjust("3 minutes")
   assert.strictEqual(Duration.toSeconds(yield* alice.busyTime), 3 * 10 + 50)
+})
 
-  const refused = yield* Effect.flip(rollup.startProver("bob", { provingTime: () => "soon" }))
-  assert.match(refused.message, /provingTime.*give a duration/)
+story("a proving time that is no duration for some gas is refused, and the error names that gas", {}, function*(rollup) {
+  const mistakes = [() => "soon", () => NaN, (gas) => gas / 30_000n, (gas) => Number(gas) - 50_000]
+  for (const [place, provingTime] of mistakes.entries()) {
+    const refused = yield* Effect.flip(rollup.startProver(`bob-${place}`, { provingTime }))
+    assert.match(refused.message, /`provingTime\(1n\)`: give a duration/)
+  }
+
+  const alice = yield* rollup.startProver("alice", { provingTime: (gas) => gas > 1n ? "soon" : 0 })
+  yield* rollup.makeBlocks(1, { proverGas: 500_000n })
+  yield* TestClock.adjust("3 minutes")
+  assert.match((yield* alice.alarms).map(({ message }) => message).join(), /`provingTime\(500000n\)`: give a duration/)
 })
