@@ -6,12 +6,13 @@
  */
 import { createHmac } from "node:crypto"
 import { existsSync } from "node:fs"
-import { type Client, createClient, type Hex, http, zeroHash } from "viem"
+import { type Client, commitmentsToVersionedHashes, createClient, type Hex, http, zeroHash } from "viem"
 import { inData, readData } from "./bridge.ts"
 
 export interface Payload {
   readonly executionPayload: { readonly blockHash: Hex; readonly transactions: ReadonlyArray<Hex> }
   readonly executionRequests: ReadonlyArray<Hex>
+  readonly blobsBundle: { readonly commitments: ReadonlyArray<Hex> }
 }
 
 const base64 = (json: object): string => Buffer.from(JSON.stringify(json)).toString("base64url")
@@ -45,8 +46,10 @@ export const blockFile = (number: bigint): string => `blocks/${number}.json`
 export const catchUp = async (engine: Client): Promise<void> => {
   const head = BigInt(await call<Hex>(engine, "eth_blockNumber"))
   for (let number = head + 1n; existsSync(inData(blockFile(number))); number++) {
-    const { executionPayload, executionRequests }: Payload = JSON.parse(readData(blockFile(number)))
-    const params = [executionPayload, [], zeroHash, executionRequests]
+    const { blobsBundle, executionPayload, executionRequests }: Payload = JSON.parse(readData(blockFile(number)))
+    // Any user can send a transaction with blobs, and geth refuses its block without their hashes.
+    const blobHashes = commitmentsToVersionedHashes({ commitments: blobsBundle.commitments })
+    const params = [executionPayload, blobHashes, zeroHash, executionRequests]
     const { status, validationError } = await call<Record<string, string>>(engine, "engine_newPayloadV5", ...params)
     if (status !== "VALID") throw new Error(`geth calls block ${number} ${status}: ${validationError}`)
     await choose(engine, executionPayload.blockHash)

@@ -26,9 +26,21 @@ const write = (name: string, content: string | object): void => {
 /** Waits without a word, because each program needs a moment to start. */
 const until = (holds: () => Promise<unknown>): Promise<void> => repeat(() => holds().then(Boolean, () => false))
 
+/** After an earlier devnet's end, another program may have its port, or its process id. So both must be in use. */
+const isRunning = async (): Promise<boolean> => {
+  try {
+    process.kill(Number(readData("l1.pid")), 0)
+    await fetch(readData("l1.url"))
+    return true
+  } catch {
+    return false
+  }
+}
+
 const emptyData = async (): Promise<void> => {
-  const earlier = existsSync(inData("l1.url")) && await fetch(readData("l1.url")).then(() => true, () => false)
-  if (earlier) throw new Error("this folder's devnet is running. Stop it, or start from another copy of the folder")
+  if (await isRunning()) {
+    throw new Error("this folder's devnet is running. Stop it, or start from another copy of the folder")
+  }
   rmSync(inData(), { recursive: true, force: true })
   mkdirSync(inData("blocks"), { recursive: true })
   // anvil funds the accounts of this public phrase.
