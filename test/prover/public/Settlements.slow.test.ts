@@ -2,7 +2,7 @@
 /** The stream of settlements, from real nodes on real contracts. The verifier is a STAND-IN, and the test plays the provers. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Effect, Layer, Redacted, Stream } from "effect"
+import { Effect, Exit, Layer, Redacted, Scope, Stream } from "effect"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
@@ -61,14 +61,15 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       mkdirSync(join(folder, "devnet/prover-1"), { recursive: true })
       writeFileSync(join(folder, "devnet/prover-1/database.url"), Redacted.value(database), { mode: 0o600 })
       const [{ text }] = blocksIn(textOf("docs/start/settlements.md"))
-      const talkative = text.replace("Stream.filter(", "Stream.tap(({ status }) => Console.log(status)), $&")
+      const talkative = text.replace(", report)", ", (event) => Effect.andThen(report(event), Console.log(event.status)))")
       writeFileSync(join(folder, "bot.mts"), talkative.replace(`"effect"`, `"${import.meta.resolve("effect")}"`))
       const bot = yield* guideShell("", folder)
       const reports = (text) => until(`the bot reports "${text}"`, bot.said, { holds: (said) => said.includes(text) })
 
+      const reader = yield* Scope.fork(yield* Effect.scope)
+      const seen = yield* Scope.provide(follow(first.get(Settlements).events()), reader)
       yield* Effect.scoped(Effect.gen(function*() {
         yield* bot.start("node bot.mts")
-        const seen = yield* follow(first.get(Settlements).events())
         yield* settle
         yield* until("the first update is new", () => seen.length === 2)
         // The bot has no cursor yet, so it must begin before that update is 64 blocks old.
@@ -78,11 +79,13 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
         yield* mine(1)
         yield* until("it is withdrawn", () => seen.length === 4)
         yield* wait(() => chain.request({ method: "eth_sendTransaction", params: [{ from: sent.from, to: sent.to, data: sent.input }] }))
-        yield* until("the bot has it as final", Effect.map(mine(1), bot.said), { holds: (said) => said.includes("earned") })
-        yield* until("so has the other reader", () => seen.length === 8)
-        const again = ["new Settlement 2", "new Credit"]
-        assert.deepStrictEqual(textsOf(seen), [...again, "withdrawn Credit", "withdrawn Settlement 2", ...again, "final Settlement 2", "final Credit"])
+        yield* until("the bot has it as new again", bot.said, { holds: (said) => /withdrawn[^]*new/.test(said) })
       }))
+      // The bot has stopped before anything was final.
+      yield* until("the other reader has it as final", Effect.map(mine(1), () => seen.length), { holds: (length) => length === 8 })
+      const again = ["new Settlement 2", "new Credit"]
+      assert.deepStrictEqual(textsOf(seen), [...again, "withdrawn Credit", "withdrawn Settlement 2", ...again, "final Settlement 2", "final Credit"])
+      yield* Scope.close(reader, Exit.void)
       yield* settle
       yield* mine(70)
       yield* settle
@@ -94,7 +97,7 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       yield* mine(70)
       yield* until("the bot has all", () => bot.said().split("earned").length === 5)
 
-      const books = new DatabaseSync(join(folder, "bot.sqlite")).prepare("SELECT text FROM reports").all().map(({ text }) => text)
+      const books = new DatabaseSync(join(folder, "bot.sqlite")).prepare("SELECT text FROM reports WHERE text NOT NULL").all().map(({ text }) => text)
       assert.deepStrictEqual(books.filter((line) => line.startsWith("blocks")), [1, 3, 5, 7].map((n) => `blocks ${n} to ${n + 1} are settled`))
       const credits = yield* wait(() => chain.getContractEvents({ ...vault, eventName: "Credited", args: { account }, fromBlock: 0n }))
       const earned = books.flatMap((line) => /^earned (\d+)/.exec(line)?.[1] ?? []).reduce((sum, amount) => sum + BigInt(amount), 0n)
