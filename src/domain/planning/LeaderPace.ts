@@ -43,6 +43,9 @@ const timedEvery = 12 * 60_000
 /** A node that has just started knows no rival's pace, and would take itself for the fastest. */
 const listensFor = 10 * 60_000
 
+/** After so long, only rivals that have booked count. Otherwise a fast one could keep every run without a leader. */
+const rivalsBookWithin = 60 * 60_000
+
 const passLasts = 7 * day
 
 /** @param rivals the paces of the other provers, as far as the node has timed them */
@@ -71,6 +74,11 @@ export class LeaderPace {
     const { pace, passedAt = -Infinity } = this.#record ?? {}
     const mayBook = now < passedAt + passLasts || (pace ?? Infinity) <= this.bound
     return mayBook ? undefined : { pace: pace ?? null, bound: this.bound }
+  }
+
+  /** Whether a rival counts although it has not booked. */
+  expectsBookings(now: number): boolean {
+    return now < this.#startedAt + rivalsBookWithin
   }
 
   needsTrial(now: number): boolean {

@@ -431,6 +431,20 @@ describe("OC-6: led runs", () => {
       expect(starts(planner, now + 11 * minute)).toEqual([])
     })
 
+    it("a fast rival that never books keeps a slow node out for only an hour", () => {
+      const planner = beside({ bobNeeds: 10_000 })
+      planner.assign(noAssignment, 0, { assignment: { order: [bob, me], among: 2 }, bookings: [] })
+      const verdictAt = (now) => {
+        grow(planner, planner.head.number + 1, now)
+        const [{ atom }] = planner.decide(now, termsAt(0n)).start
+        claims(planner, bob, 64, now + 3 * minute)
+        planner.add(by(atom.from, me), now + 3 * minute, true)
+        planner.ended(atom)
+        return planner.tooSlow(now + 3 * minute)
+      }
+      expect([verdictAt(30 * minute), verdictAt(hour)]).toEqual([{ pace: 3 * minute, bound }, undefined])
+    })
+
     it("a slow node that has just started does not take itself for the fastest", () => {
       const planner = beside()
       expect(planner.tooSlow(tries(planner, 1_000, 3 * minute))).toEqual({ pace: 3 * minute, bound })
