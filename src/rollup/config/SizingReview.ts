@@ -56,7 +56,8 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
   if (lead !== undefined) {
     const longer = `Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or remove`
     const cure = shortest <= day ? longer : "Remove"
-    return `${failure} if a leader is absent for its lead time of ${spanText(lead)}. ${cure} \`market.patience\``
+    return `${failure} if a leader is absent for its lead time of ${spanText(lead)}. ${cure} \`market.patience\` ` +
+      "before the deployment"
   }
   if (shortest <= day) return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
   return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${gasText(largestBatch(speed))}, ` +

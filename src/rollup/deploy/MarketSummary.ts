@@ -72,7 +72,7 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
   }
   if (updateBlocks - checkpointInterval >= updateInterval / Duration.toSeconds(blockTime)) {
     yield "provers lose patience before a run is complete, and settle it in parts: " +
-      `raise \`checkpointInterval\` to ${updateBlocks}, or remove \`market.patience\``
+      `raise \`checkpointInterval\` to ${updateBlocks}, or remove \`market.patience\` before the deployment`
   }
   if (leadTime <= updateInterval) {
     yield `the lead time can end before a run is complete: raise \`market.leadTime\` above ${inMinutes(updateInterval)}`

@@ -19,18 +19,21 @@ const minute = 60_000
 /** A short target may take so many times the gas, to be met although a leader is absent. */
 const dearest = 1.5
 
+const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
+  return leadsFor(led.speed.encodeTime).map((lead) => ({ ...led, lead, patience: lead * 2 / 3 }))
+}
+
 /**
  * The workload with the cheapest fixed lead that meets the target although a leader is absent.
  *
  * @param led whose lead follows the length of a run. It stays if no fixed lead meets the target at a fair price
  */
 export const withBestLead = (led: Sizing.Workload, { settleWithin }: Target): Sizing.Workload => {
-  const fixed = leadsFor(led.speed.encodeTime).map((lead) => ({ ...led, lead, patience: lead * 2 / 3 }))
   const gasOf = (workload: Sizing.Workload): number => {
     const sizes = settleWithin && Sizing.deriveSizes(workload, Duration.toMillis(settleWithin))
     return sizes === undefined ? Infinity : Sizing.forecast(workload, sizes).gasADay
   }
-  const [best = led] = Array.sortWith(fixed, gasOf, Order.Number)
+  const [best = led] = Array.sortWith(withEachLead(led), gasOf, Order.Number)
   return gasOf(best) < dearest * gasOf(led) ? best : led
 }
 
@@ -61,10 +64,12 @@ const crowdFact = (hold: number, busyRun: number): Fact => {
 }
 
 function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fact> {
-  const least = workload.lead === undefined ? undefined : Sizing.leastGas(workload)
+  if (workload.lead === undefined) return
+  const choices = withEachLead(workload).flatMap((each) => Sizing.leastGas(each) ?? [])
+  const [least] = Array.sortWith(choices, (each) => each.gasADay, Order.Number)
   if (least === undefined) return
   const wait = spanText(minute * Math.ceil(least.wait / minute))
-  const note = `a day with a \`settleWithin\` of ${wait}. A still longer one saves no more`
+  const note = `a day for a new rollup with a \`settleWithin\` of ${wait}. A still longer one saves no more`
   yield least.gasADay < 0.99 * gasADay
     ? ["a longer target", gasText(least.gasADay), note]
     : ["a longer target", "saves no gas", "because runs can grow no further"]

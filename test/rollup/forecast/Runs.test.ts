@@ -63,7 +63,8 @@ describe("ST-12: the runs of a new rollup", () => {
 
 describe("the forecast of led runs", () => {
   it("names the target from which no more gas is saved, and that target gets that gas", () => {
-    expect(factsOf(quiet)).toContain("a longer target 29.8 million gas a day with a `settleWithin` of 1 h 59 min")
+    expect(factsOf(quiet)).toContain("a longer target 29.8 million gas a day for a new rollup with a `settleWithin` of 1 h 59 min")
+    expect(factsOf({ ...quiet, settleWithin: "40 minutes" })).toContain("a longer target 29.8 million gas")
     expect(figuresOf({ ...quiet, settleWithin: "119 minutes" }).gas).toBe(Math.round(leastGas(marketOf(settingOf(quiet)).workload).gasADay / 1e6))
     expect(factsOf(patient)).toContain("a longer target saves no gas")
   })
