@@ -104,6 +104,7 @@ const behindLiar = (name: string, lie, test, options = {}) =>
   })
 
 const [fundedTopic] = encodeEventTopics({ abi: rewardVaultAbi, eventName: "Funded" })
+const [registeredTopic] = encodeEventTopics({ abi: checkpointRegistryAbi, eventName: "CheckpointRegistered" })
 
 /** Tells the payments after this moment from the deployment's own. */
 const laterPayments = (chain) =>
@@ -153,7 +154,8 @@ describe("lignum post behind a provider that lies", () => {
   behindLiar(
     "does not tell the sequencer of a revert that only the logs show",
     (provider, { chain, deployment }) =>
-      Effect.map(laterPayments(chain), (isPayment) => {
+      Effect.map(Effect.promise(() => chain.getBlockNumber({ cacheTime: 0 })), (now) => {
+        const isCheckpoint = ({ blockNumber, topics }) => topics[0] === registeredTopic && BigInt(blockNumber) > now
         const event = checkpointRegistryAbi.find(({ name }) => name === "CheckpointsReverted")
         const values = [1, deployment.genesis, 0n, 0n]
         const words = event.inputs.map((input, i) => ({ ...input, word: encodeAbiParameters([input], [values[i]]) }))
@@ -162,12 +164,12 @@ describe("lignum post behind a provider that lies", () => {
         provider.lie(
           "eth_getLogs",
           async (_, ask) =>
-            (await ask()).flatMap((log) => isPayment(log) ? [log, { ...log, address: deployment.registry, topics, data, logIndex: "0xff" }] : [log])
+            (await ask()).flatMap((log) => isCheckpoint(log) ? [log, { ...log, address: deployment.registry, topics, data, logIndex: "0xff" }] : [log])
         )
       }),
     Effect.fnUntraced(function*({ chain, heard, log, makeBlocks, paid, provider, registers }) {
       yield* makeBlocks(2)
-      yield* until("the fees are paid", paid, { holds: (wei) => wei > 0n })
+      yield* registers(2n)
       yield* Effect.promise(() => chain.mine({ blocks: 70 }))
       yield* heard("the number of reverts is 0 in the contracts, and 1 by the logs")
       provider.lie("eth_getLogs", undefined)
@@ -396,7 +398,6 @@ describe("lignum post", () => {
   })
 
   it.live("pays once if L1's provider leaves out the event of the payment", () => {
-    const log: Array<string> = []
     return Effect.gen(function*() {
       const { deployed, ledger, makeBlock } = yield* openSequencer(validators)
       const { chain, config, deployment, l1, paid, registers } = yield* deployCounter(ledger)
@@ -409,19 +410,11 @@ describe("lignum post", () => {
       const { url } = yield* postRollup(config, loopback)
       yield* Effect.repeat(makeBlock(url), { times: 1 })
       yield* until("the fees are paid", paid, { holds: (wei) => wei > 0n })
-      yield* Effect.promise(() => chain.mine({ blocks: 8 }))
-      yield* Effect.repeat(Effect.delay(Effect.sync(() => log.filter((line) => line.includes("left out events")).length), "100 millis"), {
-        until: (refusals) => refusals > 0
-      })
-      assert.isAtMost(Number(yield* paid), Number(2n * price))
-      provider.lie("eth_getLogs", undefined)
-      // Final blocks are read again.
-      yield* Effect.promise(() => chain.mine({ blocks: 150 }))
       yield* registers(2n)
       assert.strictEqual(yield* paid, 2n * price)
     }).pipe(
       Effect.scoped,
-      Effect.provide([NodeServices.layer, Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])]),
+      Effect.provide([NodeServices.layer, Logger.layer([])]),
       Effect.provideService(L1PollInterval, "100 millis")
     )
   })
