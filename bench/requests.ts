@@ -110,7 +110,8 @@ const measureRun = (seed: string, providers: number, span: number) =>
       // The checks ask for no logs and no estimates. Each provider is charged for all of them, as an upper bound.
       const credits = running.credits.map((each) => each + checksADay * creditsOf("eth_call"))
       const requests = running.requests + checksADay
-      return { ...running, checksADay, credits, requests, firstStart: firstStart + checks.start }
+      const starts = { firstStart: firstStart + checks.start, trials: checks.trials }
+      return { ...running, checksADay, credits, requests, ...starts }
     })
   )
 
@@ -130,7 +131,7 @@ export const bench: Bench = {
       measured.push({ name, found })
     }
     const bars = measured.flatMap(({ found, name }) => {
-      const of = (figure: "requests" | "delay" | "firstStart" | "blocksSettled") => {
+      const of = (figure: "requests" | "delay" | "firstStart" | "trials" | "blocksSettled") => {
         return median(found.map((run) => run[figure]))
       }
       return [
@@ -144,6 +145,7 @@ export const bench: Bench = {
         },
         { id: `${name}-new-block-seen`, value: Number(of("delay").toFixed(2)), unit: "s later", atMost: 2 },
         { id: `${name}-first-start`, value: of("firstStart"), unit: "requests", atMost: 200 },
+        { id: `${name}-trials-at-start`, value: of("trials") / found[0]!.credits.length, unit: "each", atMost: 45 },
         ...found[0]!.credits.map((_, place) => ({
           id: `${name}-infura-credits-${place + 1}`,
           value: median(found.map(({ credits }) => credits[place]!)),

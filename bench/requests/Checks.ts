@@ -27,7 +27,7 @@ const countingProxy = (target: string, count: () => void) =>
     (server) => Effect.sync(() => server.close().closeAllConnections())
   ).pipe(Effect.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`))
 
-/** The requests of one round of the checks that repeat every ten minutes, and of all checks at a start. */
+/** The requests of one round of the checks that repeat every ten minutes, of all checks at a start, and of its trials. */
 export const countChecks = ({ deployment, l1, url: target }: World, providers: number) =>
   Effect.gen(function*() {
     let requests = 0
@@ -40,7 +40,8 @@ export const countChecks = ({ deployment, l1, url: target }: World, providers: n
     // The node checks the providers twice: before and beside the contracts.
     const each = providersCheck(url, deployment)
     for (const { look } of [each, each, contractsCheck(url, deployment, defaultParameters)]) yield* onL1(look)
+    const start = requests
     const asker = { deployment, account: l1.account }
     for (const provider of url) yield* refusalsOf(httpProvider(provider), asker)
-    return { round, start: requests }
+    return { round, start, trials: requests - start }
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
