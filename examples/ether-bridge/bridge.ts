@@ -99,5 +99,7 @@ export const repeat = async (step: () => Promise<boolean | string>, pause = 500)
 export const main = (program: () => Promise<unknown>): Promise<unknown> =>
   program().catch((error) => {
     console.error(describe(error))
-    process.exit(2)
+    process.exitCode = 2
+    // Node can hang if it exits while it still compiles, as it does right after its start.
+    setTimeout(() => process.exit(), 1_000).unref()
   })
