@@ -145,15 +145,16 @@ const namesTheTip = Effect.gen(function*() {
   assert.isTrue(tips.every((tip) => tip <= 5n * gwei), `${tips} wei per gas were paid`)
 })
 
-/** The provider estimates too little gas, so that every transaction fails and costs all of it. */
+/** The provider estimates too little gas, so that a transaction with the usual margin fails and costs all of it. */
 const estimatesTooLittle = Effect.gen(function*() {
   const attacked = yield* victim()
   attacked.provider.lie("eth_estimateGas", async (_, ask) => `0x${((BigInt(await ask() as string) * 7n) / 10n).toString(16)}`)
   yield* attacked.insist(10)
-  // On a busy machine, three attempts take longer.
-  for (let tries = 0; tries < 30 && (yield* attacked.alarms).length === 0; tries++) yield* attacked.insist(2)
-  assert.strictEqual((yield* tipsPaid(attacked)).length, 3, "it stops after three")
-  assert.deepStrictEqual(yield* attacked.alarms, ["RepeatedReverts"])
+  // On a busy machine, two attempts take longer.
+  for (let tries = 0; tries < 30 && (yield* tipsPaid(attacked)).length < 2; tries++) yield* attacked.insist(2)
+  yield* attacked.insist(2)
+  assert.strictEqual((yield* tipsPaid(attacked)).length, 2, "the second attempt has enough gas")
+  assert.deepStrictEqual(yield* attacked.alarms, [])
 })
 
 /** Somebody who can write to the database has the node sign a transfer of tokens. */
