@@ -21,7 +21,7 @@ const test = (name, body) =>
 
 test("a validator warns of a client that miscounts SELFDESTRUCT, and goes on counting", function*(source) {
   yield* source.evm(Schema.Unknown, "evm_mine", [])
-  yield* Effect.forkScoped(keepCheckingSource(source, {}, () => schedule))
+  yield* Effect.forkScoped(keepCheckingSource(source, {}, () => ({ schedule })))
   const alarms = Stream.filter(Stream.flattenIterable((yield* Alarms).changes), ({ cause }) => cause.subject === "tracers")
   const [{ cause }] = yield* Stream.runCollect(Stream.take(alarms, 1))
   expect(cause).toMatchObject({ _tag: "SourceUnfit", reason: expect.stringMatching(/geth: it miscounts calls that end in SELFDESTRUCT$/) })
