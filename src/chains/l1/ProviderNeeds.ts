@@ -58,7 +58,8 @@ const trialsOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Tri
       if (reply._tag !== "Result") return reply._tag === "Failure" ? reply.reason : reply.error.reason
       return isEmpty(reply) && !mayBeEmpty ? "its answer is empty" : undefined
     })
-  const [tries, looksUp] = [trying(false), trying(true)]
+  const tries = trying(false)
+  const looksUp = trying(true)
   // A new rollup's contracts may be only in the newest block.
   const number = upstream.height - (upstream.height > deployedAt + keptStates ? toleratedLag : 0)
   const block = numberToHex(number)

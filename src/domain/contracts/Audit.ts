@@ -61,7 +61,7 @@ export interface VaultBalances {
   readonly balance: bigint
 }
 
-/** The books of a vault with these balances. Whatever it has credited or still holds was paid in. */
+/** The books of a vault with these balances. Its deposits are its credits plus its balances. */
 export const booksWith = (
   { claimed, credited, debts }: Pick<Books, "claimed" | "credited" | "debts">,
   { protocolReserve, redundancyReserve, settlementFund = 0n, unallocated }: Omit<VaultBalances, "balance">

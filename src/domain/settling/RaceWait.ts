@@ -16,7 +16,10 @@ import { headStartsBehind, leastHeadStart, scaledHeadStart, startsInRun } from "
 import type { SettlingPolicy } from "./Settling.ts"
 import { fittingWait, type HeadStart, slotTime, startsOfLast, takeoverRoom } from "./Takeover.ts"
 
-type RacePolicy = Pick<SettlingPolicy, "headStart" | "me" | "parameters" | "patience" | "scalesHeadStart" | "statedAssembly">
+type RacePolicy = Pick<
+  SettlingPolicy,
+  "headStart" | "me" | "parameters" | "patience" | "scalesHeadStart" | "statedAssembly"
+>
 
 export interface RaceFacts {
   readonly now: number

@@ -82,7 +82,8 @@ export const install = Effect.fnUntraced(function*<E>(
     Object.assign(system, next)
   })
   const busyTime = hasRollupSystem || own !== undefined
-    ? Effect.die(new Error("`busyTime` counts only the modelled proof system's work: measure inside your `proofSystem`"))
+    ? Effect.die(new Error("`busyTime` counts only the modelled proofs: measure inside your `proofSystem`"))
     : Effect.sync(() => Duration.millis(worked))
-  return { system, upgrade, busyTime, named: (l1) => ({ ...l1, proofSystems: { [system.id]: modelProofSystems[testSystem] } }) }
+  const named: Installation["named"] = (l1) => ({ ...l1, proofSystems: { [system.id]: modelProofSystems[testSystem] } })
+  return { system, upgrade, busyTime, named }
 })

@@ -2,7 +2,7 @@
  * Makes the checks of `lignum check source` while a validator runs, and turns their faults into warnings.
  *
  * Provers need an old witness or a missing part only rarely. Without these checks, an operator would learn that the
- * node lacks them when settlement has stopped. Whoever raises the chain's gas limit or changes its rules need not know
+ * node lacks them when settlement has stopped. An L2's operator may change its gas limit or rules and not know
  * of lignum, so those limits are alarms, too. Other rules than Ethereum's are none if the rollup has started with them.
  */
 import { Effect } from "effect"

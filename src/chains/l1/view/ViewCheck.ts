@@ -149,7 +149,7 @@ export class ViewCheck {
   }
 
   /**
-   * Deposits are not read, so the books count whatever explains the vault's balances. But their sum cannot fall. If it
+   * Deposits are not read, so the books derive them from the vault's balances. But their sum cannot fall. If it
    * has, the logs lack credits, or the vault has lost money. The reading must still cover the earlier block.
    */
   #booksAt(reading: Reading, state: RollupState, block: L1Block, facts: Facts): Effect.Effect<Books, L1Unavailable> {
