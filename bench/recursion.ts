@@ -110,7 +110,7 @@ const program = ({ progress, runs, seed }: BenchOptions): Effect.Effect<Measurem
           } s`
         )
       }
-      progress("a merge and its proof for L1")
+      progress("a merge and its final proof")
       const gas = yield* verificationGas(seed)
       const middle = (ratio: (run: typeof measured[number]) => number) => rounded(median(measured.map(ratio)))
       return {

@@ -131,7 +131,7 @@ const rounded = (value: number) => Number(value.toPrecision(3))
 
 const program = ({ progress, seed }: BenchOptions) =>
   Effect.gen(function*() {
-    progress("two merged blocks and their proof for L1")
+    progress("two merged blocks and their final proof")
     const merged = yield* mergeTwo(seed)
     const { gas, lost } = yield* mergedGas(seed, merged)
     const measured = yield* Effect.forEach(blockSizes, (transfers) => mergedCpu(transfers, progress))

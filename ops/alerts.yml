@@ -512,7 +512,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Even the smallest update has more bytes than L1's mempools take."
-          description: "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together, because an update's proof must reach up to a checkpoint."
+          description: "Tell the rollup's team: its proof system must make smaller final proofs, or its checkpoints must be closer together, because an update's proof must reach up to a checkpoint."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSignatureMissing
         expr: "lignum_condition{code=\"SignatureMissing\",severity=\"warning\"} == 1"
@@ -839,7 +839,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The provers' price flags have raised the price. Either proving costs more, or a cartel has used a delay. The message says what the vote costs a day."
+          summary: "The provers' price votes have raised the price. Either proving costs more, or a cartel has used a delay. The message says what the vote costs a day."
           description: "The team must check what proving costs now. If that has not risen, lower the ceiling to the floor at once, because provers can renew the vote: run `lignum terms change --ceiling FLOOR`, and give terms.json to the validators. If it has, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`. The vote also multiplies the new floor, so keep the ceiling at that floor until this alarm has ended. Runbook: docs/rollup/terms.md#provers-vote-for-a-higher-price"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPriceAtCeiling
@@ -847,7 +847,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The provers' price flags ask for more than `price.ceiling`. Either proving costs more, or a cartel has used a delay. The message says what the vote costs a day."
+          summary: "The provers' price votes ask for more than `price.ceiling`. Either proving costs more, or a cartel has used a delay. The message says what the vote costs a day."
           description: "The team must check what proving costs now. If that has not risen, lower the ceiling to the floor at once, because provers can renew the vote: run `lignum terms change --ceiling FLOOR`, and give terms.json to the validators. If it has, raise the floor and the ceiling: for an existing L2, with `lignum terms change --price PRICE --ceiling PRICE`. Older blocks keep their price, so if they still wait, start a prover without `work.reservationPrice`. The vote also multiplies the new floor, so keep the ceiling at that floor until this alarm has ended. Runbook: docs/rollup/terms.md#provers-vote-for-a-higher-price"
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumEarlyRevert

@@ -215,17 +215,17 @@ export type NodeFields = {
     readonly headStart?: string | Duration.Duration
     /** Least reward to claim, once gas is at most 5 % of it (default: 0.05 ETH). */
     readonly claimAtLeast?: string | bigint
-    /** Use redundancy turns. Default: true. */
+    /** Make a redundant proof when L1 chooses this prover. Default: true. */
     readonly redundancy?: boolean
     /** Revert blocks that are not proven in time, at the node's own cost. Default: true. */
     readonly revertUnproven?: boolean
   }
   readonly flagging?: {
-    /** Flag on L1 if prices do not cover this cost in wei per prover gas. */
+    /** Vote on L1 for a higher price if prices do not cover this cost in wei per prover gas. */
     readonly provingCost?: string | bigint
     /** Demand this margin over that cost, in wei per prover gas. Default: "0". */
     readonly minMargin?: string | bigint
-    /** Flag after the margin has been too small for this long. Default: "5 minutes". */
+    /** Vote after the margin has been too small for this long. Default: "5 minutes". */
     readonly flagAfter?: string | Duration.Duration
   }
   readonly rpc?: {
@@ -365,9 +365,9 @@ export type RollupFields = {
     readonly turnLength?: string | Duration.Duration
     /** Time until a prover that left gets its bond. Default: "1 day". */
     readonly leaveDelay?: string | Duration.Duration
-    /** Time after an update in which its second proof is paid. Default: "1 hour". */
+    /** Time after an update in which its redundant proof is paid. Default: "1 hour". */
     readonly redundancyWindow?: string | Duration.Duration
-    /** Whether the second proof must use another proof system. Default: false. */
+    /** Whether the redundant proof must use another proof system. Default: false. */
     readonly crossSystemRedundancy?: boolean
     /** Idle time after which a revert of unproven checkpoints can be announced. Default: "1 day". */
     readonly proofDeadline?: string | Duration.Duration
@@ -377,7 +377,7 @@ export type RollupFields = {
     readonly targetLag?: string | Duration.Duration
     /** Time in which the bonus grows to its cap. Default: "12 hours". */
     readonly bonusRamp?: string | Duration.Duration
-    /** How often the provers' flags move the price. A `market` changes the default. Default: "15 minutes". */
+    /** The voting period: how often price votes move the price. A `market` changes the default. Default: "15 minutes". */
     readonly signalEpoch?: string | Duration.Duration
     /** Time in which a prover's reputation halves. Default: "7 days". */
     readonly reputationHalfLife?: string | Duration.Duration
@@ -391,17 +391,17 @@ export type RollupFields = {
     readonly submissionGas?: number | bigint
     /** What a prover deposits to get turns, and to book led runs. Default: "1000000000000000000 wei". */
     readonly bond?: string | bigint
-    /** Updates that a prover must have been paid for before it may flag. Default: 3. */
+    /** Updates that a prover must have been paid for before it may vote. Default: 3. */
     readonly minUpdates?: number
-    /** Part of all reputation whose flags raise the price. Default: "33.33 %". */
+    /** Part of all reputation whose votes raise the price. Default: "33.33 %". */
     readonly signalQuorum?: string
-    /** Part of all reputation that one flag weighs at most. Default: "20 %". */
+    /** Part of all reputation that one price vote weighs at most. Default: "20 %". */
     readonly signalCap?: string
-    /** The price's factor after an epoch with a quorum. Default: 1.25. */
+    /** The price's factor after a voting period with a quorum. Default: 1.25. */
     readonly signalStep?: number
-    /** The most that flags multiply the price by. Default: 8. */
+    /** The most that price votes multiply the price by. Default: 8. */
     readonly signalMax?: number
-    /** The price's factor after an epoch without a quorum. A `market` changes the default. Default: 0.9. */
+    /** The price's factor after a voting period without a quorum. A `market` changes the default. Default: 0.9. */
     readonly signalDecay?: number
     /** How a block's pot is split. */
     readonly shares?: {
@@ -411,7 +411,7 @@ export type RollupFields = {
       readonly merge: string
       /** For the sender of the update. */
       readonly submission: string
-      /** For a second proof of the update. */
+      /** For a redundant proof of the update. */
       readonly redundancy: string
       /** For the protocol reserve. */
       readonly reserve: string

@@ -95,7 +95,7 @@ export const days: Act = async ({ seed }) => {
     const once = play(market)
     const twice = play(marketFor(busy.workers, { duration: "1 day", shocks: [{ at: "0 seconds", demand: room }] }))
     const level = longestLag(twice, 18, 24) / longestLag(twice, 0, 6)
-    bars.push(...named(`proof for L1 of ${encode}`, [
+    bars.push(...named(`final proof of ${encode}`, [
       { id: "printed workers", value: usual.workers, unit: "" },
       waitBar("longest wait in a day", once),
       waitBar("longest wait at twice the traffic", twice),
@@ -125,7 +125,7 @@ export const overload: Act = async ({ seed }) => {
     }
     // With the shorter proof, twice the updates' capacity would need blocks that no batch holds.
     const ofUpdates = 2 * room * busy.updateSpan / busy.updateTime
-    bars.push(...named(`proof for L1 of ${encode}`, [
+    bars.push(...named(`final proof of ${encode}`, [
       alarmBar("alarm at twice the derived capacity", busy.workers, 2 * room),
       ...encode === "5 minutes" ? [alarmBar("alarm at twice the updates' capacity, with 900 workers", 900, ofUpdates)] : []
     ]))

@@ -71,7 +71,7 @@ export const proofsInSpike = async (seed: number, scenario: ScenarioJson): Promi
 export const spike: Act = async ({ seed }) => {
   const bars: Array<Bar> = []
   for (const [name, scenario] of Object.entries(spikes)) {
-    bars.push({ id: `a spike ${name}: proofs for L1 for one update`, value: await proofsInSpike(seed, scenario), unit: "", atMost: 2 })
+    bars.push({ id: `a spike ${name}: final proofs for one update`, value: await proofsInSpike(seed, scenario), unit: "", atMost: 2 })
   }
   return bars
 }

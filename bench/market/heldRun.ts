@@ -60,8 +60,8 @@ export const upgraded = (usual: Setting): Setting => {
 export const heldRunAmongNodes: Part = (usual) => {
   const withProofOf = (minutes: number): Setting => configured(usual, true, { encodeTime: 60_000 * minutes })
   return Effect.all([
-    heldRun("a proof for L1 of 1 min", withProofOf(1)),
-    heldRun("a proof for L1 of 4 min", withProofOf(4)),
+    heldRun("a final proof of 1 min", withProofOf(1)),
+    heldRun("a final proof of 4 min", withProofOf(4)),
     heldRun("withheld proofs", withProofOf(1), "gives-none"),
     heldRun("a shortened lead", upgraded(usual))
   ])

@@ -191,7 +191,7 @@ export const ledParts: Readonly<Record<string, Part>> = {
   "led-spikes": dayOf("spikes"),
   // The seat's three provers deviate together. A profit is that of one of them, so a gain is that for each bond.
   "led-bonds": partOf("3 bonds", (usual) => ({ seat: { count: 3 }, others: mixedField(usual) })),
-  "led-slow-proof": (usual, fees) => partOf("slow proof for L1", () => ({}))(withSlowProof(usual), fees),
+  "led-slow-proof": (usual, fees) => partOf("slow final proof", () => ({}))(withSlowProof(usual), fees),
   "led-chance": chanceOf("mixed"),
   "led-chance-books": chanceOf("3 only book"),
   "led-chance-spikes": chanceOf("spikes"),

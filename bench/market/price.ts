@@ -42,6 +42,6 @@ export const price: Part = Effect.fnUntraced(function*(setting) {
     ...rows,
     { id: "outage of an hour: highest price", value: outage.highestPrice, unit: "x floor", atMost: 2 },
     { id: "all pause: gain", value: pause.gain, unit: "%", atMost: 10 },
-    { id: "all flag: gain", value: flag.gain, unit: "%", atMost: 10 }
+    { id: "all vote: gain", value: flag.gain, unit: "%", atMost: 10 }
   ]
 })

@@ -62,7 +62,7 @@ export const decide = Command.make(
   Command.withExamples([
     {
       command: "lignum decide alice.json bob.json carol.json --config rollup.json",
-      description: "A second run does nothing twice"
+      description: "Repeating the command does nothing twice"
     },
     {
       command: "lignum decide approvals/*.json --join join.json --l1 https://l1.example --l1-key-file l1.key",

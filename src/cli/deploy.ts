@@ -66,7 +66,7 @@ const review = Effect.fnUntraced(function*(preview: Preview, { dryRun, json }: G
   deployLines(preview, outlook, dryRun).forEach(toStderr)
   const isRisky = preview.hasSourceWarning || (preview.baseFee !== undefined && deployWarnings(preview, outlook).length > 0)
   if (!isRisky || dryRun || json || (yield* mayGoOn("Deploy in spite of the warnings?"))) return
-  return yield* new DeploymentFailed({ step: "its warnings", reason: "you declined, and this run has sent nothing" })
+  return yield* new DeploymentFailed({ step: "its warnings", reason: "you declined, so this command sent nothing" })
 })
 
 export const deploy = Command.make(

@@ -126,7 +126,7 @@ const flags = {
     Flag.optional
   ),
   provingCost: typedFlag("proving-cost", ProverPrice).pipe(
-    Flag.withDescription("Cost in wei per prover gas; lower pay raises price flags (default: never)"),
+    Flag.withDescription("Cost in wei per prover gas; lower pay triggers price votes (default: never)"),
     Flag.optional
   ),
   proofSystems: Flag.Literals("proof-system", devnetProofSystems).pipe(
@@ -204,7 +204,7 @@ const loadForAll = <A>(load: () => Promise<A>): Effect.Effect<A> => Effect.tap(E
 
 const rehearseChain = Effect.fnUntraced(function*(source: string, given: DevnetFlags) {
   const folder = Option.getOrElse(given.data, () => "rehearsal")
-  yield* refuse(paymentFlags(given), `it does not go with --source. Leave it out, and edit the files that the first run writes into ${folder}`)
+  yield* refuse(paymentFlags(given), `it does not go with --source. Leave it out, and edit the files that the first start writes into ${folder}`)
   const { json, l1Port, operators: provers = 2, validators } = given
   const keys = given.keys === defaultDevnet.keys ? undefined : given.keys
   const untilUpdates = Option.getOrUndefined(given.untilUpdates)

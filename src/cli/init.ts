@@ -62,7 +62,7 @@ const flags = {
     typedFlag("gossip-listen", Multiaddress),
     "Let other provers dial this address, like 0.0.0.0:9000"
   ),
-  provingCost: optional(amount("proving-cost"), "Your cost for each prover gas, like \"2 gwei\", for price flags on L1"),
+  provingCost: optional(amount("proving-cost"), "Your cost for each prover gas, like \"2 gwei\", for price votes on L1"),
   highestBaseFee: optional(
     Flag.withSchema(Flag.String("highest-base-fee"), MarketSection.fields.highestBaseFee),
     "Set limits for base fees up to this one (default: the rollup's)"

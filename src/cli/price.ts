@@ -70,7 +70,7 @@ export const price = Command.make(
       Flag.withDescription("Provers that share the work with you (default: those registered on L1)"),
       Flag.withDefault(undefined)
     ),
-    save: Flag.Boolean("save").pipe(Flag.withDescription("Write your cost into the configuration, for price flags on L1"), Flag.withDefault(false)),
+    save: Flag.Boolean("save").pipe(Flag.withDescription("Write your cost into the configuration, for price votes on L1"), Flag.withDefault(false)),
     json
   },
   Effect.fn(function*({ costs: statedCosts, json, otherProvers, save, speed: statedSpeed, ...given }) {
@@ -119,8 +119,8 @@ export const price = Command.make(
       "",
       ...explainEmptyBlocks(facts, outlook, unit),
       saveTo === undefined
-        ? "With --save, the node raises a price flag on L1 when pay is below your cost."
-        : `${saveTo} has your cost as flagging.provingCost: after a restart, the node raises a price flag when ${unit.many} pay less.`,
+        ? "With --save, the node votes on L1 for a higher price when pay is below your cost."
+        : `${saveTo} has your cost as flagging.provingCost: after a restart, the node votes for a higher price when ${unit.many} pay less.`,
       ...skippingLines(reservationPrice, unit),
       "",
       ...dayLines(facts, outlook, unit)

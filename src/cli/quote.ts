@@ -45,7 +45,7 @@ const lines = ({ block, maxProverFee, parts, price, priceBound, proverGas, total
       [
         "proving",
         ether(proverFee),
-        `${grouped(proverGas)} prover gas · ${gwei(price)} (base price ${gwei(rulePrice)} ${multiplier(signalMultiplier)} from the L1 signal)`
+        `${grouped(proverGas)} prover gas · ${gwei(price)} (base price ${gwei(rulePrice)} ${multiplier(signalMultiplier)} from price votes)`
       ],
       settlement === null
         ? ["settlement", "-", "the L1 gas price is not known yet"]
@@ -79,7 +79,7 @@ export const quote = Command.make(
       Flag.optional
     ),
     highestSignal: typedFlag("highest-signal", Schema.BigIntFromString.check(Schema.isBetweenBigInt({ minimum: 1_000_000n, maximum: (1n << 32n) - 1n }))).pipe(
-      Flag.withDescription("Highest L1 signal to allow for, in millionths (default: any)"),
+      Flag.withDescription("Highest raise by price votes to allow for, in millionths (default: any)"),
       Flag.optional
     ),
     executionGas: typedFlag("execution-gas", amount((1n << 64n) - 1n)).pipe(

@@ -48,7 +48,7 @@ export const turnWarning = (
   if (submission < 1_000 * turnLength) return undefined
   const [proof, turn] = [Duration.millis(submission), Duration.seconds(turnLength)].map(Duration.format)
   return {
-    problem: `the proof for L1 takes ${proof}, and a turn lasts ${turn}. ` +
+    problem: `the final proof takes ${proof}, and a turn lasts ${turn}. ` +
       "A prover that starts with its turn finishes too late for the bounty",
     cure: "Raise `parameters.turnLength` in rollup.json. If provers are faster, lower `durations.encode` in the key folder's manifest"
   }

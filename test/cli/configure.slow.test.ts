@@ -90,7 +90,7 @@ it.live("`deploy` shows the advised bond first, and `check deployment` warns of 
     const { stderr } = yield* run(`${command} --price 1000gwei --l1 ${l1} --source ${source} --strangers yes`)
     expect(stderr).toMatch(/L1 gas a day +(\S+ million gas)[^]*open race +\S+ million gas.*\n +led runs +\1 .*chosen/)
     const json = JSON.parse(readFileSync(`${folder}/rollup.json`, "utf8"))
-    expect(stderr).toMatch(new RegExp(`flags count after +${parseInt(json.market.signalIdle)} min .*\\na rise in cost +up to 2 h`))
+    expect(stderr).toMatch(new RegExp(`votes count after +${parseInt(json.market.signalIdle)} min .*\\na rise in cost +up to 2 h`))
     const { bond } = json.parameters
     expect(parseFloat(bond)).toBeGreaterThan(1)
     expect(stderr).toMatch(new RegExp(`bond +${bond}`))

@@ -86,9 +86,9 @@ describe("lignum simulate", () => {
     expect([code, stderr]).toEqual([2, expect.stringMatching(/at most `maxBlocks`/)])
   })
 
-  it("says that a shock comes after the end of the run", async () => {
+  it("says that a shock comes after the end of the simulation", async () => {
     const scenario = written("late.json", { duration: "10 minutes", shocks: [{ at: "1 hour", demand: 2 }] })
-    expect((await simulate("--scenario", scenario)).stdout).toContain("shocks[0].at is after the end of the run")
+    expect((await simulate("--scenario", scenario)).stdout).toContain("shocks[0].at is after the end of the simulation")
   })
 
   it("reports on the team's own rollup, and keeps its text as text", async () => {

@@ -15,14 +15,14 @@ it.live("the page's amounts are at most 0.6 ETH, and cover what `configure` prin
     const page = textOf("docs/rollup/testnet.md")
     const [rollup, prover] = ["\\| the rollup", "\\| each prover"].map((name) => amountIn(page, name))
     expect(rollup + 2n * prover).toBeLessThanOrEqual(parseEther("0.6"))
-    expect(page).toContain("a tip of up to 0.3 gwei")
+    expect(page).toContain("a priority fee of up to 0.3 gwei")
     const printed = yield* configured(3n * gwei / 10n)
     expect([printed.json.settleWithin, printed.json.market.highestBaseFee]).toEqual(["1 hour", "20 gwei"])
     expect(printed.rollup).toBeLessThanOrEqual(rollup)
     expect(printed.prover).toBeLessThanOrEqual(prover)
   }))
 
-it.live.each([gwei / 10n, gwei])("at a tip of %s wei, the printed ether pays for a simulated day", (tip) =>
+it.live.each([gwei / 10n, gwei])("at a priority fee of %s wei, the printed ether pays for a simulated day", (tip) =>
   Effect.gen(function*() {
     const { forGas, market, rollup } = yield* configured(tip)
     const outcome = yield* pureEngine(market)

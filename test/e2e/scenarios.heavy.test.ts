@@ -8,7 +8,7 @@ import { played } from "./played.ts"
 // `npm run -s scenarios` plays all of them.
 describe("scenarios", () => {
   it(
-    "ST-10, ST-11: successor: a verifier is switched off, nothing is reverted, and a new state update goes on from the same tip",
+    "ST-10, ST-11: successor: a verifier is switched off, nothing is reverted, and a new state update goes on from the same block",
     async () => {
       const { evidence, report } = await played("successor")
       assert.strictEqual(evidence("L1 reverts nothing meanwhile, although the proof deadline has passed").refusal, "ST11_NoVerifier()")

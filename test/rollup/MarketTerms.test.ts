@@ -121,14 +121,14 @@ describe("what follows from the highest base fee", () => {
     [{ ledRuns: true, leadTime: "5 minutes" }, {}, /above 16 min/],
     [{ ledRuns: true, patience: "10 minutes" }, {}, /settle it in parts.*`checkpointInterval` to 64/],
     [{ ledRuns: true, leadTime: "40 minutes" }, {}, /age bonus/],
-    [{ ledRuns: true, signalIdle: "20 minutes" }, {}, /flags count.*no upgrade changes/],
+    [{ ledRuns: true, signalIdle: "20 minutes" }, {}, /price votes count.*no upgrade changes/],
     [{ ledRuns: true, signalIdle: "1460 seconds" }, {}, /^a deputy has only 15 s.*below `signalIdle`/],
     [{ ledRuns: true, leadTime: "3 minutes" }, {}, /a deputy has only 22 s.*to 4 min/]
   ])("%j with %j gets the warning %s", async (section, fields, warning) => {
     expect(sharingWarnings(await termsOf({ ...fields, market: { ...market, ...section } })).join()).toMatch(warning)
   })
 
-  it("warns if the proof for L1 lets absent leaders' delays add up, or takes a quarter of the lead", async () => {
+  it("warns if the final proof lets absent leaders' delays add up, or takes a quarter of the lead", async () => {
     const terms = await termsOf({ market: { ...market, ledRuns: true } })
     expect([359_000, 420_000].map((time) => sharingWarnings(terms, time).join())).toEqual([
       expect.stringMatching(/^a run of 64 blocks takes only 12.8 min, so leaders can fall behind[^,]*, or lower `market.leadTime`$/),

@@ -18,7 +18,7 @@ export class NothingToForget extends Schema.TaggedError<NothingToForget>()("Noth
 const block = Argument.Int("block").pipe(
   Argument.withSchema(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
   Argument.map((number) => BlockNumber.make(number)),
-  Argument.withDescription("Number of the block")
+  Argument.withDescription("Number of the block, or of the batch for an existing L2")
 )
 
 export const jobsForget = Command.make(

@@ -35,7 +35,7 @@ export const assumptionLines = (facts: OutlookOptions, speed: Speed, fork: L1For
     ["traffic", gasText(gas), `in a ${unit.one}, every ${timeText(blockTime)}`],
     ...workerTime > 0 ? machine : [],
     ...mergeWork ? [workRow("merge", merge)] : [],
-    ...submission.blocks > 0 ? [workRow("proof for L1", submission)] : [],
+    ...submission.blocks > 0 ? [workRow("final proof", submission)] : [],
     ["L1 gas costs", fork, "L1's present fork"]
   ]
   const caution = "WARN the sample is too small to stand for a day. Run this again later."
@@ -66,7 +66,7 @@ export const dayLines = ({ otherProvers = 0, update }: OutlookOptions, { day }: 
     [`  ${blocks} ${unit.many}`, amount(earnings.blocks)],
     ["  merges", amount(earnings.merges)],
     ["  updates", amount(earnings.updates)],
-    ["  second proofs", amount(earnings.secondProofs)],
+    ["  redundant proofs", amount(earnings.secondProofs)],
     ["  earned", amount(earnedIn(day))],
     ["  L1 gas, less refunds", amount(-gas)],
     ["  proving", amount(-proving)]

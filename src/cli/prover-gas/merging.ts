@@ -48,7 +48,7 @@ export const calibrateMerging = Effect.fnUntraced(function*({ blocks, json, keys
   yield* Console.log(
     `CPU time: ${seconds(costs.block)} for a block of ${transfers} transfers, ${seconds(costs.merge)} for a merge of up to ${1 + blocksPerMerge} blocks, ${
       seconds(costs.settlement)
-    } for the proof for L1`
+    } for the final proof`
   )
   yield* Console.log(
     `an update of ${blocks} blocks takes ${

@@ -49,7 +49,7 @@ const welcomeLines = ({ folder, keys }: RehearsalConfig, rehearsal: Rehearsal): 
       ...governor === undefined ? [] : [["governor", `${governor}, whose key is ${join(folder, governorKey)}`]],
       ...[watch, post, ...validators, ...provers].map((server) => [server.name, urlOf(server)]),
       ["to read", `${rehearsal.folder}, which has each program's files and log`],
-      ["to edit", `${join(folder, "rollup.json")} and prover.json, for the next run`],
+      ["to edit", `${join(folder, "rollup.json")} and prover.json, for the next start`],
       ["to try", `kill $(${shellCommand("cat", join(rehearsal.folder, "prover-1.pid")).slice(1, -1)})`]
     ]),
     "",

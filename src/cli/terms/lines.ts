@@ -68,7 +68,7 @@ export const keptOf = ({ rollup }: JoinFile): { readonly json: object; readonly 
   const ofMarket = [
     ["  minPot", `the vault fills each batch's pot to ${shortAmount(minPot)}, from your settlement fund`],
     ["  refund", `for updates of ${countText(updateBlocks, batchUnit)}, or of any size after ${spanText(1_000 * updateInterval)}`],
-    ["  signalIdle", `the provers' flags count after ${spanText(1_000 * signalIdle)} without an update`]
+    ["  signalIdle", `price votes count after ${spanText(1_000 * signalIdle)} without an update`]
   ]
   const rows = [
     ...parameters.market === undefined ? [] : ofMarket,

@@ -13,11 +13,17 @@ import { configuration, readConfiguration } from "../support/configuration.ts"
 import { json, print, table } from "../support/output.ts"
 import { contractsIn } from "../support/proverAccount.ts"
 import { askNode } from "../support/runningNode.ts"
+import { hasSource } from "../../prover/node/hasSource.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
 
 /** L1 shows no update that proved the block. */
-class BlockUnproven extends Schema.TaggedError<BlockUnproven>()("BlockUnproven", { block: Schema.Int }) {
+class BlockUnproven extends Schema.TaggedError<BlockUnproven>()("BlockUnproven", {
+  block: Schema.Int,
+  noun: Schema.String
+}) {
   override get message() {
-    return `no update on L1 has proven block ${this.block} yet: \`lignum status\` says what the node waits for`
+    return `no update on L1 has proven ${this.noun} ${this.block} yet: ` +
+      "`lignum status` says what the node waits for"
   }
 }
 
@@ -31,7 +37,7 @@ export const updatesExplain = Command.make(
   {
     block: Argument.Int("block").pipe(
       Argument.withSchema(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
-      Argument.withDescription("Number of a settled block")
+      Argument.withDescription("Number of a settled block, or of a batch for an existing L2")
     ),
     ...configuration,
     json
@@ -39,11 +45,12 @@ export const updatesExplain = Command.make(
   Effect.fn(function*({ block: number, json, ...given }) {
     const node = yield* readConfiguration(given)
     const block = BlockNumber.make(number)
+    const { many, one } = unitOf(yield* hasSource(node))
     const header = yield* Effect.flatMap(LedgerSource, (ledger) => askAny(ledger, (server) => headerAt(server, block))).pipe(
       Effect.provide(RemoteLedger.layer(node.ledger.url))
     )
     const found = yield* findUpdate(yield* contractsIn(node), number, header.timestamp)
-    if (found === undefined) return yield* new BlockUnproven({ block: number })
+    if (found === undefined) return yield* new BlockUnproven({ block: number, noun: one })
     const { checkpoint, turn, update } = found
     // Only the node that sent the update knows what came before L1, and only while it runs.
     const own = yield* askNode({ ...given, url: Option.none() }).pipe(
@@ -64,11 +71,11 @@ export const updatesExplain = Command.make(
     const [longest] = longestFirst(steps)
     const { from, submitter, to } = update
     yield* print(json, { block, from: from.number, to: to.number, transaction: update.at.transaction, submitter, inTurn: turn !== undefined, steps }, [
-      `block ${block} took ${duration(total)}, ${duration(longest!.milliseconds)} of it ${longest!.step}`,
+      `${one} ${block} took ${duration(total)}, ${duration(longest!.milliseconds)} of it ${longest!.step}`,
       "",
       ...table(steps.map(({ milliseconds, step }) => [duration(milliseconds), step])),
       "",
-      `${submitter} settled blocks ${from.number + 1} to ${to.number} ${
+      `${submitter} settled ${many} ${from.number + 1} to ${to.number} ${
         turn === undefined ? "in the race" : "in a turn"
       }, by transaction ${update.at.transaction}`
     ])

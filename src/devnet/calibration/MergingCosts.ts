@@ -47,7 +47,7 @@ export const measureMerging = Effect.fn("measureMerging")(function*({ onStep, ..
         ? system.merge(first, second.result, prover, quiet)
         : system.append.prove(first, blocks.slice(1).map(({ witness }) => ({ witness: witness.sealed, prover })), prover, quiet)
     )
-    yield* onStep(4, 4, "the proof for L1")
+    yield* onStep(4, 4, "the final proof")
     const settlement = yield* withProcessorTime(system.proveForL1({ submitter: prover, proof: merge.result, ancestry: undefined }, quiet))
     return { block: second.cpu, merge: merge.cpu, blocksPerMerge, settlement: settlement.cpu }
   }).pipe(Effect.provide(UltraHonk.layer({ ...options, workers: 1 })))

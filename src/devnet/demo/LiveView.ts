@@ -40,7 +40,7 @@ const legend = (): string =>
 
 const taskOf = ({ block, kind }: typeof WorkSection.Type["running"][number], settled: number): string => {
   if (kind === "block") return block > settled ? `proves block ${block}` : `proves block ${block} again`
-  return kind === "merge" ? `merges proofs to ${block}` : "makes a proof for L1"
+  return kind === "merge" ? `merges proofs to ${block}` : "makes a final proof"
 }
 
 const activityOf = (operator: OperatorPicture, { settled }: Picture): string => {

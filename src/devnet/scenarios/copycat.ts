@@ -82,7 +82,7 @@ export const copycat: Scenario = {
     const { devnet, nameOf, onL1, see } = stage
     const holder = devnet.operators[1]!.account
     const { opened, update } = yield* see(
-      "an update opens a redundancy turn for the copycat",
+      "L1 chooses the copycat for a redundant proof",
       Effect.map(
         onL1((events) => {
           const opened = events.filter(isA("RedundancyOpened"))

@@ -97,7 +97,7 @@ export const costShock: Scenario = {
     const cheap = BlockNumber.make(Math.min(...shocked.map(({ number }) => number)))
 
     yield* see(
-      "two provers with reputation flag, and the multiplier rises on L1",
+      "two provers with reputation vote, and the multiplier rises on L1",
       Effect.map(
         onL1((events) => {
           const raised = events.find(isA("MultiplierRaised"))
@@ -110,12 +110,12 @@ export const costShock: Scenario = {
             epoch: raised.epoch,
             ...Object.fromEntries(flags.map(({ at, prover }) => [nameOf(prover), at.transaction]))
           }] as const
-      ).pipe(Effect.tap(([flags]) => mustHold(new Set(flags.map(({ prover }) => prover)).size >= 2, "one prover's flag was enough")))
+      ).pipe(Effect.tap(([flags]) => mustHold(new Set(flags.map(({ prover }) => prover)).size >= 2, "one prover's vote was enough")))
     )
 
     // The leaf prover's part of the price must cover the reservation price again.
     const dear = yield* see(
-      "backlog and signal raise the price of new blocks until they pay",
+      "backlog and price votes raise the price of new blocks until they pay",
       Effect.map(
         eventually(blocks(cheap), (header) => {
           const { proverPrice, signalMultiplier } = header

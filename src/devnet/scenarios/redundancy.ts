@@ -29,7 +29,7 @@ const play = (parameters: ProtocolParameters): Scenario["play"] =>
   Effect.fnUntraced(function*({ block, nameOf, onL1, see }) {
     // An update with only idle blocks has no share to earn.
     const { opened, update } = yield* see(
-      "an update opens a redundancy turn",
+      "L1 chooses a prover for a redundant proof",
       Effect.map(
         onL1((events) => {
           const opened = events.filter(isA("RedundancyOpened")).find(({ shares }) => shares.some((share) => share > 0n))

@@ -113,7 +113,7 @@ export const reorg: Scenario = {
       "every node goes back to the fork",
       Effect.map(
         Effect.forEach(wentBack, (fiber) => Fiber.join(fiber)),
-        (tips) => [undefined, Object.fromEntries(tips.map(([name, tip]) => [name, `tip ${tip}`]))] as const
+        (tips) => [undefined, Object.fromEntries(tips.map(([name, tip]) => [name, `block ${tip}`]))] as const
       )
     )
     yield* see(
@@ -146,7 +146,7 @@ export const reorg: Scenario = {
       )
     )
     yield* see(
-      "the tip is on the same chain",
+      "the last settled block is on the same chain",
       Effect.gen(function*() {
         const { to } = again.covers
         const header = yield* stage.block(to.number)

@@ -110,7 +110,7 @@ export const successor: Scenario = {
       )
     )
     yield* see(
-      "the provers go on from the same tip, without a new configuration",
+      "the provers go on from the same block, without a new configuration",
       Effect.gen(function*() {
         const { before, update } = yield* onL1((events) => {
           const updates = events.filter(isA("StateUpdated"))

@@ -4,7 +4,7 @@
 export const scenarioSummaries = {
   fallback: "no prover races; the turn-holder settles and earns submission share and bounty",
   redundancy: "two provers prove all blocks; the loser of the race earns the redundancy share",
-  "other-redundancy": "the same with a second proof of another proof system, on a development setup",
+  "other-redundancy": "the same with a redundant proof by another proof system, on a development setup",
   refund: "at 10 gwei, the fund refunds gas, and shares roll over to a redundant proof",
   "led-runs": "provers book runs of blocks; an absent leader's run is settled later",
   copycat: "the turn-holder submits copied proofs; L1 reverts them, and it earns nothing",

@@ -29,7 +29,7 @@ export const takeover: Scenario = {
     )
     yield* see("the validators switch off its verifier", switchOffGroth16({ devnet, onL1 }))
     yield* see(
-      "the provers go on from the same tip with the second system",
+      "the provers go on from the same block with the second system",
       Effect.gen(function*() {
         const { before, update } = yield* onL1((events) => {
           const updates = events.filter(isA("StateUpdated"))

@@ -129,7 +129,7 @@ export const unprovable: Scenario = {
           [event, { transaction: event.at.transaction, generation: event.generation, head: event.headNumber, tip: event.tip, l1Block: event.at.block }] as const
       )
     )
-    yield* mustHold(revert.headNumber < certified.number && revert.tip < unprovableBlock, `the tip was at block ${revert.tip} already`)
+    yield* mustHold(revert.headNumber < certified.number && revert.tip < unprovableBlock, `block ${revert.tip} was settled already`)
 
     const dropped = yield* see(
       "consensus finds that the block cannot be proven, and replaces it",

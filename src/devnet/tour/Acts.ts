@@ -82,9 +82,11 @@ const redundancy: Act = {
     // The hours of all earlier updates are over.
     const update = past.findLast(isA("StateUpdated"))
     const opened = past.filter(isA("RedundancyOpened")).find(({ to }) => to === update?.to.hash)
-    if (opened === undefined || update === undefined) return Result.fail("L1 has chosen no prover for a second proof")
+    if (opened === undefined || update === undefined) {
+      return Result.fail("L1 has chosen no prover for a redundant proof")
+    }
     if (opened.provers.every((prover) => prover === opened.holder)) {
-      return Result.fail("L1 has chosen the prover of all those blocks, whose second proof would earn nothing")
+      return Result.fail("L1 has chosen the prover of all those blocks, whose redundant proof would earn nothing")
     }
     // The last act's turn must end, or its holder would not wait for the vote.
     const { turnLength } = devnet.config.parameters

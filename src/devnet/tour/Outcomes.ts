@@ -83,12 +83,12 @@ export const turnOutcome = (events: Events, update: StateUpdated): Finding => {
 
 export const redundancyOutcome = (events: Events, update: StateUpdated): Finding => {
   const proven = events.filter(isA("RedundancyProven")).find(({ to }) => to === update.to.hash)
-  if (proven === undefined) return Result.fail(`L1 has no second proof of ${blocksOf(update)}`)
+  if (proven === undefined) return Result.fail(`L1 has no redundant proof of ${blocksOf(update)}`)
   const earned = creditedIn(events, proven.at.transaction)(proven.holder, "redundancy")
-  if (earned === 0n) return Result.fail(`L1 paid ${nameOf(proven.holder)} nothing for its second proof`)
+  if (earned === 0n) return Result.fail(`L1 paid ${nameOf(proven.holder)} nothing for its redundant proof`)
   return found(
     proven,
-    `L1 verified a second proof of ${blocksOf(update)}, ${spanBetween(update, proven)} after the first one, ` +
+    `L1 verified a redundant proof of ${blocksOf(update)}, ${spanBetween(update, proven)} after the first one, ` +
       `and paid ${nameOf(proven.holder)} ${shortAmount(earned)} for it.`
   )
 }

@@ -95,7 +95,7 @@ export const sendingConditions = {
     facts: alarmingHolds.TransactionTooLarge,
     message: (facts) => explainHold({ _tag: "TransactionTooLarge", ...facts }),
     cure: () =>
-      "Tell the rollup's team: its proof system must make smaller proofs for L1, or its checkpoints must be closer together, " +
+      "Tell the rollup's team: its proof system must make smaller final proofs, or its checkpoints must be closer together, " +
       "because an update's proof must reach up to a checkpoint."
   }),
   SignatureMissing: kind({

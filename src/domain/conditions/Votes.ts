@@ -53,7 +53,7 @@ const causes = "Either proving costs more, or a cartel has used a delay. The mes
 export const voteConditions = {
   PriceRaised: kind({
     severity: "warning",
-    meaning: `The provers' price flags have raised the price. ${causes}`,
+    meaning: `The provers' price votes have raised the price. ${causes}`,
     facts: Vote.fields,
     message: (vote) => `${voteText(vote)}; ${costText(vote)}`,
     cure,
@@ -61,7 +61,7 @@ export const voteConditions = {
   }),
   PriceAtCeiling: kind({
     severity: "warning",
-    meaning: `The provers' price flags ask for more than \`price.ceiling\`. ${causes}`,
+    meaning: `The provers' price votes ask for more than \`price.ceiling\`. ${causes}`,
     facts: { ...Vote.fields, ceiling: Schema.BigIntFromString },
     message: (vote) => {
       return `${voteText(vote)}, and the price stops at its ceiling of ${shortAmount(vote.ceiling)}; ${costText(vote)}`

@@ -89,7 +89,7 @@ export class ProtocolParameters extends Schema.Class<ProtocolParameters>("lignum
     Schema.makeFilter(({ signalMax, signalStep }) => signalMax >= signalStep || "a highest multiplier of at least one step"),
     Schema.makeFilter(({ signalDecay, signalMax }) =>
       decayedMultiplier(BigInt(signalMax), longestDecay, signalDecay) === signalOne ||
-      `a decay that leads from the highest multiplier to 1 within ${longestDecay} epochs: else it is expensive to read on L1`
+      `a decay that leads from the highest multiplier to 1 within ${longestDecay} voting periods: else it is expensive to read on L1`
     )
   )
 ) {}

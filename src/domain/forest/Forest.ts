@@ -91,7 +91,7 @@ export class Forest<P extends Piece> {
    * @throws RangeError below the tip: what is proven is not replaced. After a reorganisation of L1, move the tip back first.
    */
   truncate(number: number): ReadonlyArray<P> {
-    if (number < this.#tip) throw new RangeError(`block ${number} is behind the tip ${this.#tip}: proven blocks are not replaced`)
+    if (number < this.#tip) throw new RangeError(`block ${number} is behind the settled block ${this.#tip}: proven blocks are not replaced`)
     if (number >= this.head) return []
     const gone: Array<Link<P>> = []
     for (const { ending } of this.#boundaries.splice(number + 1 - this.#base)) gone.push(...ending)
@@ -140,7 +140,7 @@ export class Forest<P extends Piece> {
    * @throws RangeError behind what was forgotten: build a new forest from there
    */
   moveTip(number: number): void {
-    if (number < this.#floor) throw new RangeError(`the tip cannot go back to ${number}: what lies before block ${this.#floor} was forgotten`)
+    if (number < this.#floor) throw new RangeError(`the settled block cannot go back to ${number}: what lies before block ${this.#floor} was forgotten`)
     if (number === this.#tip) return
     while (this.head < number) this.append(0n)
     const before = this.#tip
@@ -160,7 +160,7 @@ export class Forest<P extends Piece> {
    * @throws RangeError beyond the tip
    */
   forget(below: number): void {
-    if (below > this.#tip) throw new RangeError(`block ${below} is beyond the tip ${this.#tip}: its proofs are still needed`)
+    if (below > this.#tip) throw new RangeError(`block ${below} is beyond the settled block ${this.#tip}: its proofs are still needed`)
     const ends = new Set<Boundary<P>>()
     for (let number = this.#floor; number < below; number++) {
       for (const { piece, to } of this.#at(number).starting) {

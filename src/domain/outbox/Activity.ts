@@ -130,11 +130,11 @@ export const explainHold = (hold: Hold): string => {
 
 const deeds: Readonly<Record<OutgoingKind, string>> = {
   update: "settle blocks",
-  redundant: "prove blocks once more",
+  redundant: "send a redundant proof",
   announce: "announce a revert",
   revert: "revert unproven checkpoints",
   claim: "claim rewards",
-  flag: "flag the price",
+  flag: "vote for a higher price",
   book: "book a run"
 }
 

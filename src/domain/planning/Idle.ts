@@ -39,6 +39,7 @@ export const explainIdle = (idle: Idle, waiting = 0, unit: Unit = blockUnit): st
       if (waiting === 0) return `no ${unit.one} waits for a proof`
       return "jobs wait, but each host pauses after a failure, cannot do them, or leaves them to a faster one"
     case "PassedOver":
-      return `${rangeText(idle, unit)}: ${explain(idle.reason)}` + (idle.others === 0 ? "" : `; ${idle.others} more are skipped`)
+      return `${rangeText(idle, unit)}: ${explain(idle.reason, unit)}` +
+        (idle.others === 0 ? "" : `; ${idle.others} more are skipped`)
   }
 }

@@ -12,7 +12,7 @@ import type { Job, Workers } from "./Forecast.ts"
 import type { Claim } from "./Claims.ts"
 import type { Rendezvous } from "./Rendezvous.ts"
 import { shortAmount } from "../Ether.ts"
-import { rangeText, type Unit } from "../BatchWords.ts"
+import { blockUnit, rangeText, type Unit } from "../BatchWords.ts"
 
 /** Why an atom is taken or skipped. Times are in milliseconds. */
 export const Reason = Schema.TaggedUnion({
@@ -63,7 +63,7 @@ export const Reason = Schema.TaggedUnion({
 export type Reason = typeof Reason.Type
 
 /** Explains a reason to people (ND-5). */
-export const explain = (reason: Reason): string => {
+export const explain = (reason: Reason, unit: Unit = blockUnit): string => {
   switch (reason._tag) {
     case "Oldest":
       return "it is the oldest without a proof"
@@ -79,7 +79,7 @@ export const explain = (reason: Reason): string => {
     case "Begun":
       return "it was begun already"
     case "Turn":
-      return "it is proven once more for the redundancy share"
+      return "L1 has chosen this node for its redundant proof"
     case "Own":
       return "L1 assigns it to this node"
     case "Chosen":
@@ -107,7 +107,7 @@ export const explain = (reason: Reason): string => {
     case "Quarantined":
       return "it waits in quarantine for its next attempt"
     case "BeyondStop":
-      return `it cannot settle before block ${reason.block}, and enough proofs already wait for that`
+      return `it cannot settle before ${unit.one} ${reason.block}, and enough proofs already wait for that`
   }
 }
 
@@ -121,7 +121,7 @@ export interface Decision<P extends Piece = Piece> {
   readonly dueAt?: number
 }
 
-export const describeDecision = ({ atom, reason }: Decision, unit: Unit): string => `${rangeText(atom, unit)}: ${explain(reason)}`
+export const describeDecision = ({ atom, reason }: Decision, unit: Unit): string => `${rangeText(atom, unit)}: ${explain(reason, unit)}`
 
 /** The facts that a strategy may use. Times are in milliseconds since 1970. */
 export interface PlanningSituation<P extends Piece = Piece> {

@@ -70,9 +70,9 @@ export const explainActivity = (activity: Activity, unit: Unit = blockUnit): str
       return `${activity.leader} leads ${runText(activity, unit)}: waiting for its update`
     case "AwaitsRaise":
       return `holds ${runText(activity, unit)} back: the price is too low for this node, ` +
-        `and flags count only while ${unit.many} wait`
+        `and price votes count only while ${unit.many} wait`
     case "NotBought":
-      return `waits with the proof of ${runText(activity, unit)} for L1: ${explainDeclined(activity.why)}`
+      return `waits with the final proof of ${runText(activity, unit)}: ${explainDeclined(activity.why)}`
     case "OthersGoFirst":
       return `lets others go first with ${runText(activity, unit)}`
     case "Assembling":

@@ -80,7 +80,7 @@ const cures = {
     "Set `work.unblockAtLoss` to take a loss that the pay behind this proof covers, within " +
     "`work.lossAllowance`, or `buying.atLoss` to take any loss.",
   strategy: "Change your program's strategy function, so that it also returns this job when no other prover starts it.",
-  raise: "Too few provers flag. The node settles again before turns begin. If `flagging.provingCost` is too high, lower it.",
+  raise: "Too few provers vote. The node settles again before turns begin. If `flagging.provingCost` is too high, lower it.",
   ledger: "Check that `ledger` in the configuration names a ledger that is in sync.",
   transaction: "Look up the node's account on L1, and check the L1 providers and the limits in `settling`.",
   loss: "Wait until gas is cheaper. To settle at this loss, raise `settling.maxLoss`.",

@@ -31,7 +31,8 @@ const differsBy = (factor: bigint) => ([{ baseFee: a }, { baseFee: b }]: Step): 
 /** Headings do not tell which of two columns is L1's, or which percentile the user means. */
 export const rivalColumns = (file: Pick<FeeFile, "columns" | "rivals">, flag: string): string | undefined => {
   if (file.rivals.length === 0) return undefined
-  return `also has ${quoted(file.rivals)}, and the run takes ${quoted(file.columns.slice(-1))}: choose with ${flag}.`
+  return `also has ${quoted(file.rivals)}, and the simulation takes ${quoted(file.columns.slice(-1))}: ` +
+    `choose with ${flag}.`
 }
 
 const rivalFees: Check = (file) => rivalColumns(file, "--fee-column")
@@ -49,7 +50,7 @@ const repeatedTimes: Check = ({ rows }) => {
   if (conflicts[0] === undefined) return undefined
   const [low, high] = conflicts[0]
   return `has different fees for ${counted(conflicts.length, "time")}, such as ${feeOf(low.baseFee)} and ` +
-    `${feeOf(high.baseFee)} at ${minuteOf(low.at)}. The run takes the highest. ` +
+    `${feeOf(high.baseFee)} at ${minuteOf(low.at)}. The simulation takes the highest. ` +
     "Keep the rows of one chain, or name a finer column with --time-column."
 }
 
@@ -79,7 +80,7 @@ const wrongUnit: Check = ({ series }, run) => {
   }
   const free = samplesIn(series, run).filter(({ baseFee }) => baseFee < lowestBaseFee)
   if (free[0] === undefined) return undefined
-  return `has ${counted(free.length, "fee")} near 0 in the run, the first at ${minuteOf(free[0].at)}. ` +
+  return `has ${counted(free.length, "fee")} near 0 in the simulation, the first at ${minuteOf(free[0].at)}. ` +
     "Remove rows that stand for missing values, or choose other days with --from."
 }
 
@@ -89,13 +90,14 @@ const gaps: Check = ({ series }, run) => {
   const allowed = Math.min(Math.max(6 * usualStep(series), hour), 2 * day)
   const gap = Array.zip(times, times.slice(1)).find(([from, to]) => to - from > allowed)
   if (gap === undefined) return undefined
-  return `has no fee for ${timeOf(gap[1] - gap[0])} after ${minuteOf(gap[0])}, so the run keeps one fee meanwhile. ` +
+  return `has no fee for ${timeOf(gap[1] - gap[0])} after ${minuteOf(gap[0])}, ` +
+    "so the simulation keeps one fee meanwhile. " +
     "Add the rows, or change --from or --duration."
 }
 
 const otherChains: Check = ({ chain, chains }) => {
   if (chain === undefined || chains.length < 2) return undefined
-  return `has the chains ${quoted(chains)}. The run takes ${quoted([chain])}, and --chain chooses another.`
+  return `has the chains ${quoted(chains)}. The simulation takes ${quoted([chain])}, and --chain chooses another.`
 }
 
 const coarseSteps: Check = ({ series }) => {
@@ -106,7 +108,8 @@ const coarseSteps: Check = ({ series }) => {
 const missedPeak: Check = ({ series }, run) => {
   const { at, baseFee } = peakOf(series)
   if (4n * baseFee <= 5n * peakOf(samplesIn(series, run)).baseFee) return undefined
-  return `has its highest fee, ${feeOf(baseFee)}, on ${dayOf(at)}, outside the run: --from and --duration move the run.`
+  return `has its highest fee, ${feeOf(baseFee)}, on ${dayOf(at)}, outside the simulation: ` +
+    "--from and --duration move it."
 }
 
 const findingsOf = (checks: ReadonlyArray<Check>) => (file: FeeFile, run: Period): ReadonlyArray<string> => {

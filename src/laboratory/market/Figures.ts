@@ -183,7 +183,7 @@ const vanishingChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
 
 const lag = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Figure> {
   return {
-    title: "How long users wait",
+    title: "Settlement latency",
     caption: "The lag is the age of the oldest unsettled block. " +
       "The first chart has the fitted fees, about 60 gwei. The second has 0.1 gwei.",
     charts: [yield* spikeChart(setting), yield* vanishingChart(setting)]

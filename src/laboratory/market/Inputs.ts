@@ -46,8 +46,8 @@ const about = (file: string, remarks: ReadonlyArray<string | false>): ReadonlyAr
 }
 
 const leftOut = (rows: number, value: string, footer: number | undefined): ReadonlyArray<string | false> => [
-  rows > 0 && `has ${counted(rows, "row")} without ${value}, which the run leaves out.`,
-  footer !== undefined && `ends with text from line ${footer} on, which the run leaves out.`
+  rows > 0 && `has ${counted(rows, "row")} without ${value}, which the simulation leaves out.`,
+  footer !== undefined && `ends with text from line ${footer} on, which the simulation leaves out.`
 ]
 
 const feeSpread = (series: FeeSeries): Spread<bigint> => spreadOf(series.map(({ baseFee }) => baseFee))
@@ -84,7 +84,7 @@ export const loadFees = Effect.fnUntraced(function*(
   const run = { from: start, to: start + seconds }
   if (!covers(series, start, seconds)) {
     const reason = `its fees are from ${dayOf(whole.from)} to ${dayOf(whole.to)}, ` +
-      `and the run is from ${dayOf(run.from)} to ${dayOf(run.to)}: change --from or --duration`
+      `and the simulation is from ${dayOf(run.from)} to ${dayOf(run.to)}: change --from or --duration`
     return yield* new ConfigurationUnusable({ path, reason })
   }
   const source = { file: path, columns: file?.columns ?? [], rows: (file?.rows ?? series).length }
@@ -94,7 +94,8 @@ export const loadFees = Effect.fnUntraced(function*(
     warnings: file === undefined ? [] : about(path, feeWarnings(file, run)),
     notes: file === undefined ? [] : about(path, [
       ...leftOut(file.incomplete, "a fee or a time", file.footer),
-      l1.from === undefined && isHistory(whole) && "spans over a year, so the run takes its end: --from changes that.",
+      l1.from === undefined && isHistory(whole) &&
+      "spans over a year, so the simulation takes its end: --from changes that.",
       ...feeNotes(file, run)
     ])
   }

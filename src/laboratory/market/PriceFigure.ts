@@ -24,9 +24,9 @@ const priceRules: ReadonlyArray<PriceRule> = [
   { label: "EIP-1559", baseline: "eip-1559" },
   { label: "EIP-4844", isDashed: true },
   { label: "backlog term", backlog: true },
-  { label: "signal", flags: true },
+  { label: "price votes", flags: true },
   { label: "both", backlog: true, flags: true, isDashed: true },
-  { label: "signal, late flags", flags: true, hasMarket: true }
+  { label: "late price votes", flags: true, hasMarket: true }
 ]
 
 const under = (setting: Setting, { baseline, hasMarket = false }: PriceRule): Setting => ({
@@ -104,7 +104,7 @@ const tradeOffCharts = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
     x,
     y: { label: "gain in 12 hours, %" },
     lines: [
-      { label: "all flag", values: points.map(({ flagging }) => flagging.gain) },
+      { label: "all vote", values: points.map(({ flagging }) => flagging.gain) },
       { label: "two of three strike", values: points.map(({ two }) => two.gain) },
       { label: "all strike", values: points.map(({ all }) => all.gain), isDashed: true }
     ]
@@ -115,9 +115,9 @@ export const priceFigure = Effect.fnUntraced(function*(setting: Setting): Effect
   return {
     title: "The price after a shock",
     caption: "Before the cost rises, a pot at the floor is twice the cost of proving. Gas is almost free, and " +
-      "demand falls with the square root of the price. Three provers skip blocks that do not pay; with late flags, " +
+      "demand falls with the square root of the price. Three provers skip blocks that do not pay; with late votes, " +
       "they hold their updates back instead. Governance changes a constant by 1.5 times a month. " +
-      "A prover that strikes always flags, and holds its updates back until its flag counts.",
+      "A prover that strikes always votes, and holds its updates back until its vote counts.",
     charts: [
       ...yield* Effect.forEach([0.5, 1, 3], (targets) => costChart(setting, targets)),
       yield* demandChart(setting),

@@ -73,7 +73,7 @@ const fields: ReadonlyArray<readonly [field: string, text: (values: Values) => s
 
 const adviceOf = ({ changed, changes, name }: CaseAnswer): string => {
   if (changed === null) return ""
-  return paragraph(`With these changes, the run "${name}" is ${Summary.stateOf(changed)}:`) +
+  return paragraph(`With these changes, the simulation "${name}" is ${Summary.stateOf(changed)}:`) +
     tableOf("words", [["file", "field", "value", "why"], ...Summary.changeRows(changes)])
 }
 

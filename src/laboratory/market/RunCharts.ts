@@ -47,7 +47,7 @@ const feeChart = ({ name, values: { highestBaseFee } }: CaseAnswer, { samples }:
 const lagChart = ({ allowedWait, longestWait, name }: CaseAnswer, { changed, samples }: Course): Chart => {
   const [unit, size] = unitFor(Math.max(longestWait, allowedWait))
   return {
-    title: `How long users wait, ${name}`,
+    title: `Settlement latency, ${name}`,
     x: timeAxis(samples),
     y: { label: `age of the oldest unsettled block, ${unit}` },
     lines: [

@@ -62,12 +62,12 @@ const TimesFormat = Schema.Struct({
 export type TimesFormat = typeof TimesFormat.Type
 
 const Tip = AmountWithUnit.check(
-  Schema.makeFilter((wei: bigint) => 2n * wei <= usualMaxPriorityFeePerGas || "at most 2.5 gwei, a node's highest first tip")
+  Schema.makeFilter((wei: bigint) => 2n * wei <= usualMaxPriorityFeePerGas || "at most 2.5 gwei, a node's highest first priority fee")
 )
 
 const L1 = Schema.Struct({
   baseFees: field(
-    "One run for each constant base fee",
+    "One simulation for each constant base fee",
     defaulting(Schema.NonEmptyArray(BaseFee), [10n ** 8n, 10n ** 9n, 10n ** 10n])
   ),
   fees: field(
@@ -76,7 +76,7 @@ const L1 = Schema.Struct({
   ),
   ...FeeFormat.fields,
   from: field(
-    "The day on which the run starts. Default: at the first fee, or near the end of a file of over a year",
+    "The day on which the simulation starts. Default: at the first fee, or near the end of a file of over a year",
     Schema.optionalKey(Day)
   ),
   fork: field("The fork of Ethereum whose gas costs apply", defaulting(L1Fork, newestFork)),
@@ -121,11 +121,11 @@ const Proving = Schema.Struct({
     Schema.optionalKey(Schema.NonEmptyString)
   ),
   mergeTime: field(
-    "The time of a merge, and of the proof for L1, in a system that merges",
+    "The time of a merge, and of the final proof, in a system that merges",
     defaulting(ProofTime, Duration.seconds(2))
   ),
   encodeTime: field(
-    "The time of the proof for L1. Default: `durations.encode` in the key folder",
+    "The time of the final proof. Default: `durations.encode` in the key folder",
     Schema.optionalKey(ProofTime)
   ),
   gas: field(
@@ -207,7 +207,7 @@ export type Shock = typeof Shock.Type
 
 const Fields = Schema.Struct({
   duration: field("The simulated time", defaulting(RunTime, Duration.days(2))),
-  seed: field("The same seed gives the same run", defaulting(Schema.Int, 1)),
+  seed: field("The same seed gives the same simulation", defaulting(Schema.Int, 1)),
   etherPrice: field("The price of 1 ETH, in the currency of all costs", defaulting(between(0.001, 10 ** 12), 3_000)),
   l1: defaulting(L1, L1.make({})),
   demand: defaulting(Demand, Demand.make({})),
@@ -216,7 +216,7 @@ const Fields = Schema.Struct({
     "Groups of provers that are alike",
     defaulting(Schema.NonEmptyArray(ProverGroup), [ProverGroup.make({ count: 3 })])
   ),
-  shocks: field("Changes during the run", defaulting(Schema.Array(Shock), []))
+  shocks: field("Changes during the simulation", defaulting(Schema.Array(Shock), []))
 })
 
 /** Finds an outage of provers that the scenario does not have. */

@@ -79,7 +79,7 @@ export const withPathsOf = (path: string, scenario: Scenario): Scenario => {
 const afterTheEnd = ({ duration, provers, shocks }: Scenario): ReadonlyArray<string> => {
   const note = (field: string, at: Duration.Duration | undefined): ReadonlyArray<string> =>
     at !== undefined && Duration.toMillis(at) >= Duration.toMillis(duration)
-      ? [`${field} is after the end of the run: raise --duration to see it.`]
+      ? [`${field} is after the end of the simulation: raise --duration to see it.`]
       : []
   return [
     ...shocks.flatMap(({ at }, i) => note(`shocks[${i}].at`, at)),
@@ -101,7 +101,8 @@ const changeWarnings = Effect.fnUntraced(function*(config: string) {
   const join = yield* readJoinFile(resolve(dirname(config), "join.json"))
   const change = (yield* readTermsIfAny(termsBeside(config), join)).at(-1)
   return change === undefined ? [] : [
-    `terms.json changes the terms from batch ${change.fromBatch} on, and the run takes only those of ${config}. ` +
+    `terms.json changes the terms from batch ${change.fromBatch} on, ` +
+    `and the simulation takes only those of ${config}. ` +
     "For an estimate, simulate a copy of that file with the values of `lignum terms show`"
   ]
 }, Effect.orElseSucceed(() => []))
@@ -117,7 +118,8 @@ const checkLength = (path: string, { scenario, source, terms }: Demanded): Effec
     ? Duration.toMillis(terms.blockTime)
     : batchPace(timesTraffic(source.traffic, peakFactor(scenario)), sizesOf(terms)).time
   if (Duration.toMillis(scenario.duration) <= mostBlocks * blockTime) return Effect.void
-  const reason = `a run has at most ${mostBlocks} blocks, which this ${source ? "traffic" : "`blockTime`"} makes in ` +
+  const reason = `a simulation has at most ${mostBlocks} blocks, ` +
+    `which this ${source ? "traffic" : "`blockTime`"} makes in ` +
     `${Math.floor(mostBlocks * blockTime / 3_600_000)} hours: shorten --duration`
   return Effect.fail(new ConfigurationUnusable({ path, reason }))
 }
@@ -128,10 +130,10 @@ const demandNotes = ({ scenario, source }: Demanded, knowsTraffic: boolean): Rea
   return [
     source === undefined && fullBlocks > 1 &&
     `At the floor, users want up to ${Number(fullBlocks.toFixed(2))} times \`blockGas\`. The sequencer turns away ` +
-      "what does not fit into a block, and the run does not count those users.",
+      "what does not fit into a block, and the simulation does not count those users.",
     source !== undefined && !knowsTraffic &&
-    "The chain's traffic is not known, so the run takes the scenario's `demand`: name a node with --source.",
-    assumed !== undefined && `The run assumes ${assumed}.`
+    "The chain's traffic is not known, so the simulation takes the scenario's `demand`: name a node with --source.",
+    assumed !== undefined && `The simulation assumes ${assumed}.`
   ].filter((note) => note !== false)
 }
 
@@ -171,7 +173,7 @@ export const readStudy = Effect.fnUntraced(function*(config: string, given: Scen
     warnings,
     notes: [
       ...warnings,
-      ...system.isAssumed ? [`${noKeys}, so the run assumes Groth16: \`proving.system\` changes that.`] : [],
+      ...system.isAssumed ? [`${noKeys}, so the simulation assumes Groth16: \`proving.system\` changes that.`] : [],
       ...gasSourceOf(common) === "groth16" && system.id !== "groth16"
         ? [`${system.id} counts with the gas of Groth16: \`proving.gas\` states its own.`]
         : [],

@@ -32,7 +32,7 @@ export const readRows = ({ fees, provingTimes: times }: Answer["read"]): Rows =>
   ...fees === null ? [] : [
     ["base fees", sourceText(fees)],
     ["  all", feesText(fees)],
-    ["  the run", feesText(fees.run)]
+    ["  simulated", feesText(fees.run)]
   ],
   ...times === null ? [] : [["proving times", sourceText(times)], ["  all", spreadText(times, timeOf)]]
 ]
@@ -88,7 +88,7 @@ export const limitsOf = (answer: Answer): ReadonlyArray<string> => {
   return [
     warnings.length > 0 && "A file may not hold what you mean, so read the notes before you rely on this.",
     seconds < Math.max(86_400, 2 * allowedWait) &&
-    `A run of ${timeOf(seconds)} can end before a backlog shows, or a daily budget runs out.`,
+    `A simulation of ${timeOf(seconds)} can end before a backlog shows, or a daily budget runs out.`,
     ...liveLines(answer),
     ...(answer.sizing?.warnings ?? []).map((warning) => `With these sizes, ${warning}.`),
     ...answer.sharingWarnings.map((warning) => `With these rules, ${warning}.`),
@@ -117,8 +117,8 @@ export const serviceRows = (answer: Answer): Rows => {
   return rowsFor(answer, [
     ["the rollup is", stateOf],
     [`${answer.sizing ? "batches" : "blocks"} settled`, ({ blocks, settledBlocks }) => `${(100 * settledBlocks / Math.max(blocks, 1)).toFixed(1)} %`],
-    ["users wait, median", ({ medianWait }) => timeOf(medianWait)],
-    ["users wait, longest", ({ longestWait }) => timeOf(longestWait)],
+    ["settlement latency, median", ({ medianWait }) => timeOf(medianWait)],
+    ["settlement latency, longest", ({ longestWait }) => timeOf(longestWait)],
     ["a revert was possible", ({ revertPossibleAt: at }) => at === null ? "no" : `after ${timeOf(at)}`],
     ["highest price, in floors", ({ highestPrice }) => threeDigits(highestPrice)],
     ["updates a day", ({ updates }) => aDay(updates)],

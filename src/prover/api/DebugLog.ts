@@ -16,7 +16,7 @@ const sentencesOf = ({ chain, peers, settling, work }: NodeState): ReadonlyArray
     ? []
     : [`proving: ${work.running.length} running${work.idle === null ? "" : `; idle: ${work.idle}`}`],
   ...settling === null ? [] : [`settling: ${settling.activity}`],
-  ...settling?.redundancy ? [`redundancy: ${settling.redundancy.activity}`] : [],
+  ...settling?.redundancy ? [`redundant proof: ${settling.redundancy.activity}`] : [],
   ...peers === null ? [] : [`peers: ${explainPeers(peers)}`]
 ]
 

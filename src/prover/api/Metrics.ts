@@ -72,7 +72,7 @@ const families: Families<NodeState> = {
 
   lignum_price_wei: gauge("Price of one unit of prover gas in the newest block.", ({ price }) => price?.price),
   lignum_reservation_price_wei: gauge("Lowest price of one unit of prover gas for which this node proves.", ({ price }) => price?.reservationPrice),
-  lignum_price_signal_ratio: gauge("Factor by which the provers' signal on L1 raises the price.", ({ price }) => price?.signal),
+  lignum_price_signal_ratio: gauge("Factor by which price votes on L1 raise the price.", ({ price }) => price?.signal),
   lignum_unproven_gas: gauge("Prover gas of all blocks that are not settled.", ({ price }) => price?.unproven),
 
   lignum_expected_wei: gauge("Credit that the pending transaction should bring.", ({ earnings }) => earnings?.expected),

@@ -171,7 +171,7 @@ const recursiveJob = Effect.fnUntraced(function*(
   input: Uint8Array
 ) {
   const range = rangeText({ from: from.number, to: to.number }, yield* ledgerUnit)
-  return spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the proof of ${range} for L1`, { system, gas: 0n, bigFrom: yield* BigFrom, input })
+  return spec(kind, id, kind === "merge" ? `the merge of ${range}` : `the final proof of ${range}`, { system, gas: 0n, bigFrom: yield* BigFrom, input })
 })
 
 /** A job that makes one proof of neighbours, in the name of `merger`. */

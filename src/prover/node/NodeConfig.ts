@@ -158,7 +158,7 @@ export const SettlingConfig = Schema.Struct({
     "Least reward to claim, once gas is at most 5 % of it (default: 0.05 ETH)",
     Schema.optionalKey(amount.check(Schema.makeFilter((wei: bigint) => wei > 0n || "an amount above 0")))
   ),
-  redundancy: field("Use redundancy turns", defaulting(Schema.Boolean, true)),
+  redundancy: field("Make a redundant proof when L1 chooses this prover", defaulting(Schema.Boolean, true)),
   revertUnproven: field("Revert blocks that are not proven in time, at the node's own cost", defaulting(Schema.Boolean, true))
 })
 
@@ -166,9 +166,9 @@ export const SettlingConfig = Schema.Struct({
 export const usualFlagAfter = Duration.minutes(5)
 
 export const FlaggingConfig = Schema.Struct({
-  provingCost: field("Flag on L1 if prices do not cover this cost in wei per prover gas", amount),
+  provingCost: field("Vote on L1 for a higher price if prices do not cover this cost in wei per prover gas", amount),
   minMargin: field("Demand this margin over that cost, in wei per prover gas", defaulting(amount, 0n)),
-  flagAfter: field("Flag after the margin has been too small for this long", defaulting(FiniteDuration, usualFlagAfter))
+  flagAfter: field("Vote after the margin has been too small for this long", defaulting(FiniteDuration, usualFlagAfter))
 })
 
 const HostName = Schema.String.check(

@@ -79,7 +79,7 @@ export function* changeWarnings(parameters: ProtocolParameters, before: Terms, a
   }
   const { ceiling, floor } = after
   if (floor > before.floor && ceiling !== undefined && ceiling === before.ceiling && ceiling < safeCeiling(floor)) {
-    yield `the ceiling stays at ${exactAmount(ceiling)}, so price flags cover a smaller rise in cost. ` +
+    yield `the ceiling stays at ${exactAmount(ceiling)}, so price votes cover a smaller rise in cost. ` +
       `To raise it too, add --ceiling "${exactAmount(safeCeiling(floor))}"`
   }
 }

@@ -62,7 +62,7 @@ const Shares = Schema.Struct({
   leaf: field("For the block's prover", percentage(RewardShares.fields.leaf)),
   merge: field("For the provers that merged its proof", percentage(RewardShares.fields.merge)),
   submission: field("For the sender of the update", percentage(RewardShares.fields.submission)),
-  redundancy: field("For a second proof of the update", percentage(RewardShares.fields.redundancy)),
+  redundancy: field("For a redundant proof of the update", percentage(RewardShares.fields.redundancy)),
   reserve: field("For the protocol reserve", percentage(RewardShares.fields.reserve))
 }).pipe(Schema.decodeTo(RewardShares))
 
@@ -72,11 +72,11 @@ const Parameters = Schema.Struct({
   turnLength: field("Length of one turn", defaulting(Time, defaultParameters.turnLength)),
   leaveDelay: field("Time until a prover that left gets its bond", defaulting(Time, defaultParameters.leaveDelay)),
   redundancyWindow: field(
-    "Time after an update in which its second proof is paid",
+    "Time after an update in which its redundant proof is paid",
     defaulting(Time, defaultParameters.redundancyWindow)
   ),
   crossSystemRedundancy: field(
-    "Whether the second proof must use another proof system",
+    "Whether the redundant proof must use another proof system",
     defaulting(fields.crossSystemRedundancy, defaultParameters.crossSystemRedundancy)
   ),
   proofDeadline: field(
@@ -90,7 +90,7 @@ const Parameters = Schema.Struct({
   targetLag: field("Age from which a waiting block earns a bonus", defaulting(Time, defaultParameters.targetLag)),
   bonusRamp: field("Time in which the bonus grows to its cap", defaulting(Time, defaultParameters.bonusRamp)),
   signalEpoch: field(
-    "How often the provers' flags move the price. A `market` changes the default",
+    "The voting period: how often price votes move the price. A `market` changes the default",
     defaulting(Time, newParameters.signalEpoch)
   ),
   reputationHalfLife: field(
@@ -109,27 +109,27 @@ const Parameters = Schema.Struct({
   ),
   bond: field("What a prover deposits to get turns, and to book led runs", defaulting(money(fields.bond), defaultParameters.bond)),
   minUpdates: field(
-    "Updates that a prover must have been paid for before it may flag",
+    "Updates that a prover must have been paid for before it may vote",
     defaulting(fields.minUpdates, defaultParameters.minUpdates)
   ),
   signalQuorum: field(
-    "Part of all reputation whose flags raise the price",
+    "Part of all reputation whose votes raise the price",
     defaulting(percentage(fields.signalQuorum), defaultParameters.signalQuorum)
   ),
   signalCap: field(
-    "Part of all reputation that one flag weighs at most",
+    "Part of all reputation that one price vote weighs at most",
     defaulting(percentage(fields.signalCap), defaultParameters.signalCap)
   ),
   signalStep: field(
-    "The price's factor after an epoch with a quorum",
+    "The price's factor after a voting period with a quorum",
     defaulting(factor(fields.signalStep), defaultParameters.signalStep)
   ),
   signalMax: field(
-    "The most that flags multiply the price by",
+    "The most that price votes multiply the price by",
     defaulting(factor(fields.signalMax), defaultParameters.signalMax)
   ),
   signalDecay: field(
-    "The price's factor after an epoch without a quorum. A `market` changes the default",
+    "The price's factor after a voting period without a quorum. A `market` changes the default",
     defaulting(factor(fields.signalDecay), defaultParameters.signalDecay)
   ),
   shares: field("How a block's pot is split", defaulting(Shares, defaultParameters.shares))
@@ -159,7 +159,7 @@ const Genesis = Schema.Struct({
   proverGasUsed: field("Always 0", defaulting(header.proverGasUsed, ProverGas.make(0n))),
   proverPrice: field("The first price, in wei per prover gas", defaulting(header.proverPrice, usualFloor)),
   proverFees: field("Always 0", defaulting(header.proverFees, Wei.make(0n))),
-  signalMultiplier: field("The provers' multiplier, in millionths", defaulting(header.signalMultiplier, signalOne)),
+  signalMultiplier: field("The votes' multiplier, in millionths", defaulting(header.signalMultiplier, signalOne)),
   timestamp: field("Seconds since 1970", defaulting(header.timestamp, 0n))
 }).check(rootsFitHashing).pipe(
   Schema.decodeTo(Schema.toType(Header), SchemaTransformation.transform({ decode: (fields) => new Header(fields), encode: (fields) => ({ ...fields }) })),

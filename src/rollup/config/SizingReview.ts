@@ -61,7 +61,7 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
   }
   if (shortest <= day) return `${failure}. Set \`settleWithin\` to "${shortest / 60_000} minutes" or more, or use faster proofs`
   return `${failure}, or within a day. An update has at most ${countText(system.maxBlocks, batchUnit)} of ${gasText(largestBatch(speed))}, ` +
-    `and its proof for L1 takes ${spanText(speed.encodeTime)}. The proof system must be faster, or allow a higher ` +
+    `and its final proof takes ${spanText(speed.encodeTime)}. The proof system must be faster, or allow a higher ` +
     "`maxBlocks`, `maxBlockGas` or `timeouts.prove` in its manifest"
 }
 
@@ -128,7 +128,8 @@ export const reviewSizes = (workload: Workload, sizes: Sizes, wishes: Wishes): S
   }
   const cure = (): string => {
     if (best === undefined) return `But ${explainNoSizes(workload, wait)}`
-    return `For a wait of ${spanText(wait)}, \`settleWithin\` derives these values: ${JSON.stringify(sizesJson(best))}`
+    return `For a settlement latency of ${spanText(wait)}, \`settleWithin\` derives these values: ` +
+      JSON.stringify(sizesJson(best))
   }
   return {
     usual,

@@ -94,7 +94,7 @@ const soundWarning = (
   const planned = plannedWait({ ...join.rollup, ...join.settling, settleWithin: join.settleWithin })
   const idle = 1_000 * (now - idleSince)
   if (idle > planned) return undefined
-  return `provers may still be at work: they have had ${spanText(idle)}, and the latency target is ${spanText(planned)}. ` +
+  return `provers may still be at work: they have had ${spanText(idle)}, and the target for the settlement latency is ${spanText(planned)}. ` +
     `${advice}. If you know the first ${unit} that they cannot prove, pass it with --from-batch`
 }
 

@@ -184,7 +184,7 @@ export const draftUpgrade = Effect.fnUntraced(
     const creations = (yield* planSuccessor(options)).map((each) => ({ ...each, nonce: Number.POSITIVE_INFINITY }))
     const { wei } = yield* rehearse(options, creations, 0n)
     yield* Effect.logInfo(
-      `${creations.length} contracts cost some ${roughEther(wei)}, unless an earlier run has deployed them`
+      `${creations.length} contracts cost some ${roughEther(wei)}, unless an earlier attempt has deployed them`
     )
     const created: Array<Created> = []
     const made: Array<CreatedContract> = []

@@ -208,7 +208,7 @@ const planOrResume = Effect.fnUntraced(function*(stated: Deployable, path: strin
     ),
     retry({ ...rereading, while: ({ _tag }) => _tag === "DeploymentStuck" })
   )
-  const refunds = started?.refunds?.map((figures): Refund => ({ figures, origin: "as in the first run" })) ??
+  const refunds = started?.refunds?.map((figures): Refund => ({ figures, origin: "as in the first attempt" })) ??
     (yield* refundsOf(stated))
   const rollup = withRefunds(stated, refunds)
   const { file, options } = rollup
@@ -267,7 +267,7 @@ const deployContracts = Effect.fnUntraced(function*(stated: Deployable, files: F
     Effect.mapError(({ isFinal, reason, step }) =>
       isFinal
         ? new DeploymentStuck({ path, reason })
-        : new DeploymentFailed({ step, reason: `${reason}. The contracts that exist stay, and the next run goes on from there` })
+        : new DeploymentFailed({ step, reason: `${reason}. The contracts that exist stay, and the next attempt goes on from there` })
     )
   )
   yield* writeExplorerFiles(rollup.at("explorer"), options.chainId, plan.creations, sourcesOf(options))

@@ -2,6 +2,7 @@
  * Tells a rollup's team what follows from its section `market`, before it deploys.
  */
 import { Duration } from "effect"
+import type { Unit } from "../../domain/BatchWords.ts"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { backlogLeadOf, deputyTimeOf } from "../../domain/contracts/Lead.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
@@ -33,19 +34,20 @@ export const summariseMarket = (terms: RollupTerms, hasSource: boolean): Readonl
     ["update", `${blocksPerUpdate} ${hasSource ? "batches" : "blocks"}`, `and up to ${maxBlocks} after a delay`],
     ["  provers wait", inMinutes(patience), "at most for a full update"],
     ...rules.leadTime ? [lead] : [],
-    ["  flags count", inMinutes(rules.signalIdle), "after the last update"],
+    ["  votes count", inMinutes(rules.signalIdle), "after the last update"],
     ...sharingFacts(rules)
   ]
 }
 
 export function* summariseRefunds(
   refunds: ReadonlyArray<Refund>,
-  systems: ReadonlyArray<SystemLimits>
+  systems: ReadonlyArray<SystemLimits>,
+  unit: Unit
 ): Generator<Fact> {
   for (const [index, refund] of refunds.entries()) {
     const { blockGas, stepGas, stepHeaders, updateGas } = refund.figures
     yield ["refund", `${count(updateGas)} gas`, `for a full update with ${systems[index]!.id}, ${explainOrigin(refund)}`]
-    yield ["  each block", `${count(blockGas)} gas`, "more, with a margin for tips"]
+    yield [`  each ${unit.one}`, `${count(blockGas)} gas`, "more, with a margin for priority fees"]
     if (stepGas > 0) yield ["  ancestry", `${count(stepGas)} gas`, `for every ${stepHeaders} headers to a checkpoint`]
   }
 }
@@ -78,14 +80,14 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
     yield `the lead time can end before a run is complete: raise \`market.leadTime\` above ${inMinutes(updateInterval)}`
   }
   if (signalIdle > 0 && leadTime >= signalIdle) {
-    yield `a leader can make flags count by waiting: keep \`market.leadTime\` below ${inMinutes(signalIdle)}, ` +
+    yield `a leader can make price votes count by waiting: keep \`market.leadTime\` below ${inMinutes(signalIdle)}, ` +
       "the rollup's `signalIdle`, which no upgrade changes"
   }
   if (leadTime >= parameters.targetLag) {
     yield "a leader earns the age bonus by waiting: keep `market.leadTime` below `parameters.targetLag`"
   }
   if (encodeTime >= 1_000 * backlogLeadOf(rulesOf(parameters))) {
-    yield "a leader after a late one has too little time for the proof for L1, and loses its run: " +
+    yield "a leader after a late one has too little time for the final proof, and loses its run: " +
       `raise \`market.leadTime\` above ${inMinutes(4 * encodeTime / 1_000)}`
   }
   const deputyTime = deputyTimeOf(parameters)

@@ -6,6 +6,7 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ether, gwei } from "../../domain/Ether.ts"
 import { fullUpdateCost } from "../../domain/fees/MarketSizing.ts"
 import { advanceOf, type RollupTerms } from "../config/RollupTerms.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
 
 /** Ethereum's median base fee in the week from 2 March 2024. */
 export const expensiveWeek: bigint = 60n * 10n ** 9n
@@ -19,19 +20,24 @@ export const wastesCheckpoints = (checkpointInterval: number, blocksPerUpdate: n
  * @param baseFee L1's present base fee
  * @param isTestnet a test rollup need not outlast a spike, so only the present base fee counts
  */
-export function* marketWarnings(terms: RollupTerms, baseFee: bigint, isTestnet: boolean = false): Generator<string> {
+export function* marketWarnings(
+  terms: RollupTerms & { readonly source?: unknown },
+  baseFee: bigint,
+  isTestnet: boolean = false
+): Generator<string> {
+  const { Many, one } = unitOf(terms.source !== undefined)
   const { blockGas, market, parameters, price } = terms
   if (market === undefined) return
   const rules = rulesOf(parameters)
   if (market.highestBaseFee < (isTestnet ? baseFee : expensiveWeek)) {
     const why = isTestnet ? `is ${gwei(baseFee, 3)} now` : `stayed near ${gwei(expensiveWeek)} in early March 2024`
-    yield `\`market.highestBaseFee\` is ${gwei(market.highestBaseFee)}, and can never change. Blocks wait while gas ` +
+    yield `\`market.highestBaseFee\` is ${gwei(market.highestBaseFee)}, and can never change. ${Many} wait while gas ` +
       `costs more, and ${isTestnet ? "L1" : "Ethereum"}'s base fee ${why}: raise the value`
   }
   const fullPot = price.floor * BigInt(blockGas)
   if (rules.minPot > 10n * fullPot) {
-    yield `\`market.minPot\` is ${ether(rules.minPot)}, and can never change. A full block's fees are only ` +
-      `${ether(fullPot)}, and the fund adds the rest to every block: lower the value, unless you mean that`
+    yield `\`market.minPot\` is ${ether(rules.minPot)}, and can never change. A full ${one}'s fees are only ` +
+      `${ether(fullPot)}, and the fund adds the rest to every ${one}: lower the value, unless you mean that`
   }
   if (rules.signalIdle <= rules.updateInterval) {
     const patience = Duration.format(Duration.seconds(rules.updateInterval))

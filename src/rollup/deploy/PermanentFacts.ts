@@ -27,8 +27,8 @@ export function* permanentFacts(file: RollupFile): Generator<Fact> {
   yield* fundFacts(file)
   const others = (["merge", "submission", "redundancy", "reserve"] as const).map((name) => `${name} ${percent(shares[name])}`)
   yield ["fee shares", `proof ${percent(shares.leaf)}`, others.join(", ")]
-  yield ["second proofs", span(redundancyWindow), "is their deadline after an update"]
+  yield ["redundant proofs", span(redundancyWindow), "is their deadline after an update"]
   const raise = `of all reputation raises the price ${signalStep / 1e6} times, and at most ${signalMax / 1e6} times in all`
-  yield ["price flags", percent(signalQuorum), raise]
+  yield ["price votes", percent(signalQuorum), raise]
   if (source?.start !== undefined) yield ["starts at", `block ${source.start.height}`, source.start.hash]
 }

@@ -31,6 +31,7 @@ import { permanentFacts } from "./PermanentFacts.ts"
 import type { CreationCost } from "./Rehearsal.ts"
 import { sourceWarnings } from "./SourceReview.ts"
 import { scheduleWarnings } from "./SourceTerms.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
 
 const withoutCuts = "this turns `source.closeOnPause` off. If a pause has ever ended a batch, a validator with the new " +
   "join.json takes that batch for a fork, and stops. Remove the field, unless the chain has never paused"
@@ -137,7 +138,8 @@ export const showPreview = (
     const forecast = forecastOf(rollup, changes, { ...l1, gasPrice: cost ?? l1.gasPrice })
     const { sizing } = forecast
     const batchTime = file.source && (sizing?.usual.batch.time ?? Duration.toMillis(file.blockTime))
-    const costs = cost && [...factsOf(rollup, cost), ...findings.flatMap(sourceFact), ...summariseRefunds(refunds, systems)]
+    const refundFacts = summariseRefunds(refunds, systems, unitOf(file.source !== undefined))
+    const costs = cost && [...factsOf(rollup, cost), ...findings.flatMap(sourceFact), ...refundFacts]
     const assumed = sizing === undefined ? [] : assumedFacts(rollup.speed)
     const facts = [...forecast.facts, ...assumed, ...costs ?? [], ...governance.facts, curvesFact]
     const baseFee = isDevelopmentChain(options.chainId) ? undefined : cost?.baseFee

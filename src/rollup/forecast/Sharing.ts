@@ -39,7 +39,7 @@ export function* absenceFacts(parameters: ProtocolParameters, wait: number = Inf
   const kept = Math.min(lead + deputy, 1_000 * parameters.idleFallback)
   const value = wait === Infinity ? `${spanText(kept)} more` : `up to ${spanText(wait + kept)}`
   const parts = `${spanText(lead)} for the leader, and ${spanText(deputy)} for its deputy`
-  yield ["absent leader", value, `is the latency of its run, with ${parts}`]
+  yield ["absent leader", value, `is the settlement latency of its run, with ${parts}`]
 }
 
 /** At 4 % interest, a week's fees as the bond attract at most 1,300 bonds, even if proving costs nothing. */

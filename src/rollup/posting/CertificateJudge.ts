@@ -12,6 +12,7 @@ import { certificateDomainOf, type Deployment } from "../../chains/l1/contracts/
 import { headOf } from "../../chains/l1/view/Head.ts"
 import type { PostingGetters } from "./PostingGetters.ts"
 import type { PosterState } from "./PosterState.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 /** Checkpoints of which each should be the parent of the next. */
 export type Chain = readonly [CertifiedCheckpoint, ...Array<CertifiedCheckpoint>]
@@ -92,9 +93,9 @@ export class CertificateJudge {
   }
 
   #followHandOver(certified: CertifiedCheckpoint): Effect.Effect<void, L1StepFailed> {
-    return Effect.flatMap(this.#getters.validators, (validators) => {
+    return Effect.flatMap(Effect.zip(this.#getters.validators, ledgerUnit), ([validators, unit]) => {
       if (this.#isCertified(certified, validators)) return Effect.sync(() => void (this.#validators = validators))
-      const step = `verifying the checkpoint of block ${certified.checkpoint.number}`
+      const step = `verifying the checkpoint of ${unit.one} ${certified.checkpoint.number}`
       const reason = "the validators in office have not certified it. Check the ledger and the L1 provider"
       return Effect.fail(new L1StepFailed({ step, reason }))
     })

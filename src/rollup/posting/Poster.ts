@@ -48,6 +48,7 @@ import { registrationsOf, rehearse } from "./Registrations.ts"
 import { type Progress, ProgressTracker } from "./ProgressTracker.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
 import { readPosterState, type StateServices, type PosterState, untilOutdated, viewWhere } from "./PosterState.ts"
+import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 
 export interface PosterSettings extends DueOptions, FeeOptions, FundOptions {
   readonly deployment: Pick<Deployment, "chainId" | "genesis" | "registry" | "vault">
@@ -125,7 +126,8 @@ class Rounds {
     return Effect.gen({ self: this }, function*() {
       if (this.#toCancel !== undefined) {
         this.#judge.forget()
-        yield* (yield* TxManager).cancel(`cancelling the withdrawn checkpoint of block ${this.#toCancel}`)
+        const unit = yield* ledgerUnit
+        yield* (yield* TxManager).cancel(`cancelling the withdrawn checkpoint of ${unit.one} ${this.#toCancel}`)
         this.#toCancel = undefined
       }
       const state = yield* this.#read

@@ -28,7 +28,7 @@ export interface RefundOptions extends TrialOptions, Pick<GasTerms, "gas" | "ver
 
 export interface Refund {
   readonly figures: RefundGas
-  readonly origin: "measured on L1" | "as market.gas states" | "assumed" | "as in the first run"
+  readonly origin: "measured on L1" | "as market.gas states" | "assumed" | "as in the first attempt"
   /** The fork whose gas costs the figures follow. */
   readonly fork?: L1Fork
   readonly warning?: string

@@ -43,7 +43,7 @@ const groth16 = (): StandIn => {
 }
 
 /** Creates a contract that answers every call with 1. */
-const acceptsAll: VerifierContract = { name: "a stand-in", data: () => "0x6760015f5260205ff35f5260086018f3" }
+const acceptsAll: VerifierContract = { name: "a mock verifier", data: () => "0x6760015f5260205ff35f5260086018f3" }
 
 /** Checks the tree of blocks and merges, as every verifier of merged proofs must, but not the proof. */
 const merging: StandIn = {

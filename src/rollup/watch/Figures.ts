@@ -147,7 +147,7 @@ export const moneyFigures = (summary: Summary): ReadonlyArray<Figure> => {
     {
       name: "price of prover gas",
       value: paidWei === null ? unknown : gwei(paidWei),
-      note: `the floor is ${gwei(floorWei)}; the provers' multiplier is ${Number(multiplier.toFixed(2))}`
+      note: `the floor is ${gwei(floorWei)}; the price votes' multiplier is ${Number(multiplier.toFixed(2))}`
     }
   ]
 }

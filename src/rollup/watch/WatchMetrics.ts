@@ -46,7 +46,7 @@ export const watchFamilies: Families<Status> = {
     ({ progress }) => seconds(progress.wait)
   ),
   lignum_rollup_planned_wait_seconds: ofRollup(
-    "Latency target from a final block to its settlement.",
+    "Target for the settlement latency of a final block.",
     ({ progress }) => seconds(progress.plannedWait)
   ),
   lignum_rollup_height: ofRollup(
@@ -80,7 +80,7 @@ export const watchFamilies: Families<Status> = {
     ({ lastUpdateAt }) => seconds(lastUpdateAt)
   ),
   lignum_rollup_price_wei: ofRollup("Price of one unit of prover gas, as last paid.", ({ price }) => price.paidWei),
-  lignum_price_signal_ratio: ofRollup("Factor by which the provers' signal raises the price.", ({ price }) => price.multiplier),
+  lignum_price_signal_ratio: ofRollup("Factor by which price votes raise the price.", ({ price }) => price.multiplier),
   lignum_rollup_balance_wei: byHolder("Balance by `holder`: the paying account, the fund or the reserve.", (each) => each.balanceWei),
   lignum_rollup_runway_seconds: byHolder("How long a shrinking balance lasts at the window's rate, by `holder`.", ({ days }) => days && days * 86_400),
   ...processFamilies

@@ -114,7 +114,7 @@ describe("lignum check deployment", () => {
       for (const name of ["addresses.json", "join.json", "changed.json"]) rmSync(at(name))
       yield* deploy
       const { feeSignal } = JSON.parse(readFileSync(at("addresses.json"), "utf8")) as Addresses
-      expectFault(yield* withFile({ feeSignal }), "links", /the fee signal's vault is 0x.* instead of 0x/)
+      expectFault(yield* withFile({ feeSignal }), "links", /FeeSignal's vault is 0x.* instead of 0x/)
     }))
 
   live("compares the rules for expensive gas, and finds a short settlement fund", ({ at, chain, configure, deploy, url, wallet }) =>
@@ -151,7 +151,7 @@ describe("lignum check deployment", () => {
         const code = (await chain.getCode({ address: join.feeSignal }))!
         await chain.setCode({ address: join.feeSignal, bytecode: code.replaceAll(word(market.signalIdle), word(7)) as `0x${string}` })
       })
-      assert.include((yield* faultsWith(parameters))[0], `the fee signal's signalIdle is 7 instead of ${market.signalIdle}`)
+      assert.include((yield* faultsWith(parameters))[0], `FeeSignal's signalIdle is 7 instead of ${market.signalIdle}`)
     }))
 
   live("finds a verifier that the files do not mention", ({ at, configure, configuration, deploy, url }) =>

@@ -61,7 +61,7 @@ it.for([
     "L1 took the update of blocks 1 to 8 from prover-1, paid it 0.005 ETH for winning the race, and still paid the stopped prover-2 0.003 ETH for its proofs."
   ],
   ["turn", "After blocks 1 to 8 had waited 5 h 1 min, L1 took the update from prover-1 in its turn, and paid it a bounty of 0.01 ETH."],
-  ["redundancy", "L1 verified a second proof of blocks 1 to 8, 30 min after the first one, and paid prover-2 0.001 ETH for it."],
+  ["redundancy", "L1 verified a redundant proof of blocks 1 to 8, 30 min after the first one, and paid prover-2 0.001 ETH for it."],
   [
     "vote",
     "L1 counted the votes of prover-1 and prover-2, raised the price by 25 %, and paid the provers 0.012 ETH for blocks 9 to 16, up from 0.009 ETH for blocks 1 to 8."
@@ -78,8 +78,8 @@ it.for([
   ["turn", { inTurn: undefined }, "in the race"],
   ["turn", { inTurn: { ...turn.inTurn, holder: second } }, "in the turn of prover-2"],
   ["turn", { bounty: undefined }, "no bounty"],
-  ["redundancy", { proven: { ...redundancy.proven, to: "hash 16" } }, "no second proof"],
-  ["redundancy", { share: undefined }, "nothing for its second proof"],
+  ["redundancy", { proven: { ...redundancy.proven, to: "hash 16" } }, "no redundant proof"],
+  ["redundancy", { share: undefined }, "nothing for its redundant proof"],
   ["vote", { raised: undefined }, "not raised"],
   ["vote", { laterLeaf: credit("two", second, "leaf", 9n) }, "no more"]
 ])("the act about the %s fails if L1 lacks its outcome: case %$", ([act, changes, reason]) => {

@@ -72,7 +72,10 @@ it.live("the tour shows all five ideas, and L1 has done what its sentences say",
     expect(bounty).toEqual(paid(updateTo(turnEnd), ["bounty"], holder))
     expect(updateTo(turnEnd).time - updateTo(raceEnd).time).toBeGreaterThanOrEqual(5 * 3_600)
 
-    const [againEnd, minutes, spare, earned] = said(3, /second proof of blocks \d+ to (\d+), (\d+) min after the first one, and paid (prover-\d) ([\d.]+) ETH/)
+    const [againEnd, minutes, spare, earned] = said(
+      3,
+      /redundant proof of blocks \d+ to (\d+), (\d+) min after the first one, and paid (prover-\d) ([\d.]+) ETH/
+    )
     const [proven] = all("RedundancyProven")
     expect(earned).toEqual(paid(proven, ["redundancy"], spare))
     expect(Math.floor((proven.time - updateTo(againEnd).time) / 60)).toBe(Number(minutes))

@@ -46,7 +46,7 @@ describe("a bid", () => {
   })
 
   for (const [baseFee, suggested] of [[gwei / 10n, 0n], [gwei, 90n * gwei], [20n * gwei, gwei]] as const) {
-    it(`can still be replaced and cancelled after a long wait at a base fee of ${baseFee} and a tip of ${suggested}`, () => {
+    it(`can still be replaced and cancelled after a long wait at a base fee of ${baseFee} and a priority fee of ${suggested}`, () => {
       const funds = fundsAt(baseFee, suggested)
       let { fees } = Result.getOrThrow(bidFor(limits, funds, call))
       while (savesLastRaises(limits, funds.market, fees) === undefined) fees = Result.getOrThrow(bidFor(limits, funds, call, fees)).fees

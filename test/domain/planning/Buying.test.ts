@@ -16,7 +16,7 @@ test("OC-8: a price that stops all purchases is forgotten after ten minutes", ()
   expect([whyAt(599_000), whyAt(600_000), whyAt(0, { atLoss: true })]).toEqual([{ _tag: "TooDear", cost: 5n, worth: 3n }, undefined, undefined])
 })
 
-test("OC-8: blocks leave room in the budget for the proof for L1", () => {
+test("OC-8: blocks leave room in the budget for the final proof", () => {
   const prices = pricesOf([price("block", 6, 1n, 5n), price("submission", 4, 0n, 8n)], { left: 12n })
   expect(whyNotStart(prices, block(7, 1n), 9n)).toEqual({ _tag: "OverBudget", cost: 5n, left: 4n })
   expect([budgetLacks(prices), budgetLacks({ ...prices, left: 13n })]).toEqual([{ cost: 13n, left: 12n }, undefined])

@@ -14,7 +14,7 @@ test("OC-8: a short update leaves the money to settle the rest of it that is bei
   expect([7, 9, 17].map((to) => fundsFor(plan, { asked, left: 20n }, [{ from: to - 1, to }], policy).left)).toEqual([20n, 8n, 20n])
 })
 
-test("OC-8: an update has no merge that the host would refuse, although the last proof for L1 is an hour old", () => {
+test("OC-8: an update has no merge that the host would refuse, although the last final proof is an hour old", () => {
   const [merge, submission] = asked
   const endWith = (left) => withinBudget(plan, { asked: [merge, { ...submission, age: 3_600_000 }], left }, policy).end.number
   expect([14n, 13n, 11n].map(endWith)).toEqual([7, 6, 4])

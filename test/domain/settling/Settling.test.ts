@@ -211,7 +211,7 @@ describe("the order of a race", () => {
   })
 })
 
-describe("ST-5: the head start where the proof for L1 is slow", () => {
+describe("ST-5: the head start where the final proof is slow", () => {
   const provers = new Set([me, other])
   const last = startsBehind(me, ref(0).hash, provers) > 0 ? me : other
   const ready = { of: "an earlier tip", at: 0 }
@@ -300,7 +300,7 @@ describe("ST-12: led runs", () => {
   const led = (leader: typeof me, endsAt: bigint) => ({ lead: { leader, lastBlock: 2, endsAt }, provers: new Set([other]) })
   const asDeputy = (from: bigint) => ({ lead: { leader: other, deputy: { prover: me, from }, lastBlock: 2, endsAt: from + 180n } })
 
-  it("a deputy makes the proof for L1 ahead, and sends it when its time comes", () => {
+  it("a deputy makes the final proof ahead, and sends it when its time comes", () => {
     const stepAt = (from: bigint) => decide({ rollup: asDeputy(from), policy: { statedAssembly: 20_000 } }).step
     assert.deepNestedInclude(stepAt(81n), { "because._tag": "AnotherProversRun", "because.until": 81_000 })
     assert.deepNestedInclude(stepAt(80n), { _tag: "Submit", "waits.until": 80_000 })
@@ -328,7 +328,7 @@ describe("ST-12: led runs", () => {
     assert.isAtMost(27 + lastWait(41, count, memory) + 1.4, 41)
   })
 
-  it("head starts stay as they are if they fit, and never shrink below one proof for L1", () => {
+  it("head starts stay as they are if they fit, and never shrink below one final proof", () => {
     assert.deepStrictEqual([lastWait(41, 4), lastWait(28, 4)], [9.6, 5.6])
   })
 

@@ -53,7 +53,7 @@ describe("ND-5: a stall names what the node waits for", () => {
     ],
     ["a settler that misses a proof", { planner: { ...planner, provenTo: { number: 8 } } }, 6, /the settler stays at "no proof continues block 4"/],
     ["an assembly without a job", { activity: assembling }, 6, /^the update to block 8 is not assembled: no host works on it$/],
-    ["a silent proof for L1", { activity: assembling, running: [job("submission", 8)] }, 13, /submission job for block 8/],
+    ["a silent final proof", { activity: assembling, running: [job("submission", 8)] }, 13, /submission job for block 8/],
     ["a failure", { activity: { _tag: "Failed", error: "CallRefused", message: "L1 says no" } }, 6, /^L1 says no$/],
     ["a receipt", { activity: { _tag: "Sending", transaction: { _tag: "Waiting", subject: "the update", undone: false, held: null } } }, 16, /receipt/],
     ["the price of gas", { activity: tooDear }, 28, /^the update waits: gas at/],

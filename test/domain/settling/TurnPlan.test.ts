@@ -8,7 +8,7 @@ const host = (workers, minutes) => ({ workers, pace: minutes * minute })
 describe("RW-4: the blocks that fit into an hour", () => {
   it.each([
     ["whole rounds of two workers", [host(2, 10)], 0, 10],
-    ["less the merges and the proof for L1", [host(2, 10)], 15, 6],
+    ["less the merges and the final proof", [host(2, 10)], 15, 6],
     ["none, if those take all of it", [host(2, 0)], 54, 0],
     ["half of a large prover's workers", [host(20, 10)], 0, 50],
     ["the fastest workers of unequal hosts", [host(7, 50), host(1, 1)], 0, 57],

@@ -14,6 +14,13 @@ const reworded = (notice: string): string =>
     .replace("state update", "`StateUpdate`")
     .replace("in office", "active")
     .replace(/take(s?) office/, "become$1 active")
+    .replace("flagged in this epoch", "has voted in this voting period")
+    .replace(/\ban epoch\b/, "a voting period")
+    .replace(/\bepochs\b/, "voting periods")
+    .replace(/\b(A|its) flag\b/, "$1 price vote")
+    .replace("may flag", "may vote")
+    .replace("Flag again", "Vote again")
+    .replace("a stand-in", "a mock")
 
 /** A row for each error in a Solidity source. */
 const rowsOf = (file: string): ReadonlyArray<string> =>

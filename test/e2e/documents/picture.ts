@@ -44,7 +44,7 @@ ${texts.join("\n")}
 
 tmux("new-session", "-d", "-x", "80", "-y", "28", "-c", packageRoot, "env -u NO_COLOR npm run tour")
 try {
-  await sees(/Act 2[^]*┏━{11}\d[^]*makes a proof for L1 +█/)
+  await sees(/Act 2[^]*┏━{11}\d[^]*makes a final proof +█/)
   const screen = tmux("capture-pane", "-p", "-e").trimEnd().split("\n")
   writeFileSync(join(packageRoot, "docs/images/devnet.svg"), toSvg(screen.slice(screen.findIndex((line) => line.includes("lignum tour")))))
 } finally {

@@ -4,7 +4,7 @@ import { configured } from "../../../bench/market/configured.ts"
 import { heldRun } from "../../../bench/market/heldRun.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 
-it("FM-7: with a slow proof for L1, a whole node settles a held run before flags count", async () => {
+it("FM-7: with a slow final proof, a whole node settles a held run before flags count", async () => {
   const setting = configured(usualSetting(8501), true, { encodeTime: 240_000 })
   const { atMost, value } = await Effect.runPromise(heldRun("slow", setting))
   expect(value).toBeLessThan(atMost)

@@ -25,7 +25,7 @@ it.each([[2, 2], [6, 1]])("%i bonds beside %i raise the price by holding runs on
 it.each([
   ["led runs", true, 1, []],
   ["led runs, beside a prover that dies", true, 1, [provers(setting, 1, { ...thrifty, name: "dying", stopsAt: Duration.minutes(220) })]],
-  ["led runs, with a slow proof for L1", true, 4, []],
+  ["led runs, with a slow final proof", true, 4, []],
   ["the open race", false, 1, []]
 ])("a fivefold cost reaches the headers in the time that configure prints: %s", async (_, ledRuns, minutes, others) => {
   const own = configured(usualSetting(1), ledRuns, { encodeTime: 60_000 * minutes })

@@ -55,7 +55,7 @@ describe("a file of base fees", () => {
     ["p10_base_fee_gwei", "p90_base_fee_gwei"]
   ])("gets a warning for %s beside %s, until one is chosen", async (first, second) => {
     const load = (format) => feesOf(hourly(72, (time) => `${time},0.5,45`), `time,${first},${second}`, format)
-    expect((await load({})).warnings).toEqual([expect.stringContaining(`"${second}", and the run takes "${first}"`)])
+    expect((await load({})).warnings).toEqual([expect.stringContaining(`"${second}", and the simulation takes "${first}"`)])
     expect(await load({ feeColumn: second })).toMatchObject({ read: { lowest: 45n * gwei }, warnings: [] })
   })
 
@@ -84,7 +84,7 @@ describe("a file of base fees", () => {
 
   it("gets a note if the run misses its highest fee", async () => {
     const { notes } = await feesOf(hourly(72, (time, hour) => `${time},${hour === 60 ? 90 : 5}`))
-    expect(notes).toEqual([expect.stringContaining("90 gwei, on 2024-03-03, outside the run")])
+    expect(notes).toEqual([expect.stringContaining("90 gwei, on 2024-03-03, outside the simulation")])
   })
 })
 

@@ -17,7 +17,7 @@ it("the report shows its charts on a phone, without any request", async ({ skip 
   const cases = [{ name: "1 gwei", setting: settingOf(1, { duration: "30 minutes" }) }]
   const study = { cases, read: { fees: null, provingTimes: null }, notes: ["<b>provers</b>"], warnings: [] }
   await page.setContent(reportPage(await Effect.runPromise(runStudy(study, pureEngine, () => {})), "lignum simulate"))
-  expect(await page.getByRole("img", { name: "How long users wait, 1 gwei" }).isVisible()).toBe(true)
+  expect(await page.getByRole("img", { name: "Settlement latency, 1 gwei" }).isVisible()).toBe(true)
   expect(await page.locator("main").innerText()).toMatch(/^The rollup is live at 1 gwei.*<b>provers<\/b>/s)
   expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390)
   const hidden = "[...document.querySelectorAll('main > .table')].map((table) => table.scrollWidth - table.clientWidth)"

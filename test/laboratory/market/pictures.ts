@@ -20,7 +20,7 @@ const led = { ...setting, terms: withRules(setting.terms, { ledRuns: true }) }
 /** Each picture is one chart of `simulate --figure`, with only the lines that the page discusses. */
 const pictures = [
   { name: "cost", chart: Effect.map(figures.cost(setting), ({ charts }) => charts[0]), lines: /of 8|of 64|check|prov/ },
-  { name: "price", chart: costChart(setting, 1), lines: /4844|backlog|signal/ },
+  { name: "price", chart: costChart(setting, 1), lines: /4844|backlog|votes/ },
   { name: "sharing", chart: deviationChart(setting, "What one of three provers gains in the open race"), lines: /./ },
   { name: "led", chart: deviationChart(led, "What one of three provers gains with led runs"), lines: /./ },
   { name: "lag", chart: spikeChart(setting), lines: /./ }

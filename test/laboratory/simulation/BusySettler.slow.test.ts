@@ -45,7 +45,7 @@ const nodeThatAssembles = Effect.fnUntraced(function*(fees = {}) {
   return node
 })
 
-describe("during a proof for L1 of five minutes", () => {
+describe("during a final proof of five minutes", () => {
   virtual("a claim is sent within a slot", () =>
     Effect.gen(function*() {
       const node = yield* nodeThatAssembles()

@@ -31,11 +31,11 @@ virtual("OC-8: an outage raises one alarm, a restart buys nothing twice, and the
     expect([(yield* auditOf(node)).profit.proofs, yield* alarmsOf(node)]).toEqual([spentBy(node), []])
   }).pipe(alone))
 
-virtual("OC-8: after a restart, the settler finishes the proof for L1 that it has ordered, although more blocks are proven", () =>
+virtual("OC-8: after a restart, the settler finishes the final proof that it has ordered, although more blocks are proven", () =>
   Effect.gen(function*() {
     const node = yield* startBuyer([5, 4], { settling, proofs: { submissionTime: Duration.minutes(4) } })
     const ordered = () => node.service.sold.filter(({ kind }) => kind === "submission").length
-    yield* until("the proof for L1 is ordered", Effect.sync(() => ordered() === 1))
+    yield* until("the final proof is ordered", Effect.sync(() => ordered() === 1))
     yield* pass("3 minutes")
     yield* Effect.andThen(node.stop, node.start)
     yield* settledTo(8)
@@ -65,7 +65,7 @@ virtual("OC-8: a node buys no block that costs more than it earns, and goes on w
     yield* settledTo(8)
   }).pipe(alone))
 
-virtual("OC-8: a proof for L1 that costs more than its share is bought only when no rival has settled", () =>
+virtual("OC-8: a final proof that costs more than its share is bought only when no rival has settled", () =>
   Effect.gen(function*() {
     const node = yield* startBuyer([5, 4], { settling, prices: { submission: 500_000n * gwei } })
     yield* until("the settler waits", Effect.map(activityOf(node), ({ _tag }) => _tag === "NotBought"))

@@ -48,7 +48,7 @@ describe("ST-1, ST-5: the head start", () => {
     }).pipe(Effect.provide(world("one is away"))))
 })
 
-describe("ST-5: the head start where the proof for L1 takes 20 s", () => {
+describe("ST-5: the head start where the final proof takes 20 s", () => {
   const slow = (seed) =>
     worldOf(seed, { provers, chain: { slot: Duration.seconds(12) }, ledger: { blockTime: Duration.minutes(2), checkpointInterval: 1, length: 10 } })
 

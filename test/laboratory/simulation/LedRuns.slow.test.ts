@@ -147,7 +147,7 @@ describe("ST-12, OC-6: leaders and their helpers", () => {
       assert.include(yield* alarmsOf(nodes[1]), "LeaderShunned")
     }).pipe(inWorld({ run: 12, length: 36 })))
 
-  virtual("a dead leader's deputy earns its run, although its proof for L1 takes longer than its time", () =>
+  virtual("a dead leader's deputy earns its run, although its final proof takes longer than its time", () =>
     Effect.gen(function*() {
       yield* bookFirstRuns(0, 1, 2)
       const slowWrap = { proofs: { ...merging.proofs, submissionTime: Duration.minutes(4), usualTimes: { submission: 240_000 } } }

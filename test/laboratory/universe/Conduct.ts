@@ -45,7 +45,7 @@ const wrongFirstOffer = ({ call, maxFeePerGas, maxPriorityFeePerGas }: ModelTran
   const most = usualGasPrice + baseFee
   const least = ["update", "redundant", "claim"].includes(call.kind) ? usualGasPrice : most
   if (maxFeePerGas < least || maxFeePerGas > most) return `at ${maxFeePerGas} wei, while gas costs ${usualGasPrice}`
-  return maxPriorityFeePerGas === usualGasPrice - baseFee ? undefined : `with a tip of ${maxPriorityFeePerGas} wei`
+  return maxPriorityFeePerGas === usualGasPrice - baseFee ? undefined : `with a priority fee of ${maxPriorityFeePerGas} wei`
 }
 
 /** A replacement offers an eighth more of both fees. */

@@ -54,7 +54,7 @@ describe("a command that stays running", () => {
       assert.match(notes.join(), /is not ready yet, and may take 10m.*flush its output/)
     }))
 
-  it.effect("RW-3: merges, binds the mergers, and puts the tree's shape before the proof for L1", () =>
+  it.effect("RW-3: merges, binds the mergers, and puts the tree's shape before the final proof", () =>
     Effect.gen(function*() {
       const { events, merge, mergersOf, mergeWork, prove, proveForL1, verify } = yield* start()
       const right = yield* merge(yield* prove("good", 2), yield* prove("good", 3), bob, quiet)

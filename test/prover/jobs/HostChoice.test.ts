@@ -64,7 +64,7 @@ describe("ND-4: a fast host", () => {
     expect([100, 161].map((age) => chosen(rig, [newcomer], [heldBy(newcomer, age, merge)]).length)).toEqual([0, 1])
   })
 
-  it("keeps its slot for the proof for L1 free of other jobs", () => {
+  it("keeps its slot for the final proof free of other jobs", () => {
     const can = { ...rig.can, slots: 2, forUpdates: 1 }
     const me = { can, free: freeWorkers(can, [spec("running")]), idleFor: 60_000 }
     expect(chooseJobs(me, [farm], [ready("for L1", { kind: "submission" }), heldBy(farm, 1), ready("3")])).toMatchObject([{ id: "for L1" }])

@@ -144,7 +144,7 @@ test("ND-4: a slow download keeps its job, and a cancelled job deletes its file"
   expect(hosts[0].files).toBe(0)
 })
 
-test("ND-4: no block and no proof for L1 waits on a busy host while an equal one is free", function*() {
+test("ND-4: no block and no final proof waits on a busy host while an equal one is free", function*() {
   const hosts = yield* Effect.forEach(["a", "b", "c"], (name) => startHost(name))
   const queues = () => hosts.map(({ workers: { forL1, proving } }) => [proving.length, forL1.length])
   yield* pass(60)

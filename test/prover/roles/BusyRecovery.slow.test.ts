@@ -22,7 +22,7 @@ const recovers = Effect.fnUntraced(function*(node) {
 const parts = {
   "one block": ({ block, kind }) => kind === "prove" && block === 3,
   merges: ({ kind }) => kind === "merge",
-  "the proof for L1": ({ kind }) => kind === "encode"
+  "the final proof": ({ kind }) => kind === "encode"
 }
 
 describe.each(Object.entries(parts))("ND-4: a prover that fails only at %s", (_, isHit) => {
@@ -59,7 +59,7 @@ describe("ND-4: a busy node", () => {
     "a wrong witness": [{ witness: spoil, answer: refuseWrong }, /JobQuarantined.* block 3 /],
     "a wrong build": [{ build: 1 }, /ProofRefused/],
     "invalid merges": [{ answer: ({ kind }, usual) => kind === "merge" ? garbage(usual) : undefined }, /not valid/],
-    "an invalid proof for L1": [{ answer: ({ kind }) => kind === "encode" ? Effect.succeed("0x00") : undefined }, /ProofRefused/]
+    "an invalid final proof": [{ answer: ({ kind }) => kind === "encode" ? Effect.succeed("0x00") : undefined }, /ProofRefused/]
   }
   for (const [name, [fault, alarm]] of Object.entries(faults)) {
     withNode(`names ${name}, and recovers without a command`, busy, function*(node) {

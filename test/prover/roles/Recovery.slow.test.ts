@@ -165,7 +165,7 @@ describe("a wrong build", () => {
     for (const block of [1, 2, 3, 4]) assert.strictEqual(node.count("prove", block), 1)
   })
 
-  withNode("has its proof for L1 made again, less and less often", bundles, function*(node) {
+  withNode("has its final proof made again, less and less often", bundles, function*(node) {
     node.answer = when("encode", () => Effect.succeed("0x00"))
     yield* node.start
     yield* pass("2 minutes")

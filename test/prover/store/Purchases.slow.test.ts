@@ -21,7 +21,7 @@ for (const { hosts, name, tags } of databases()) {
   })
 
   describe(`OC-8: purchases in ${name}`, { tags }, () => {
-    it.live("only a proof for L1 may spend the last of the budget", () =>
+    it.live("only a final proof may spend the last of the budget", () =>
       Effect.gen(function*() {
         const { books: [book] } = yield* open(8n * gwei)
         const verdicts = yield* Effect.forEach(["submission", "block", "submission"], (kind, i) => book.add(order(`job ${i}`), { ...product, kind }))
@@ -44,7 +44,7 @@ for (const { hosts, name, tags } of databases()) {
         expect((yield* books[1].prices).left).toBe(20n * gwei)
       }))
 
-    it.live("a proof for L1 that exceeded the budget holds blocks back for only ten minutes", () =>
+    it.live("a final proof that exceeded the budget holds blocks back for only ten minutes", () =>
       Effect.gen(function*() {
         const { books: [book], onFirst } = yield* open(20n * gwei)
         yield* book.add({ ...order("update"), cost: 40n * gwei }, { kind: "submission", block: 4, gas: 0n })

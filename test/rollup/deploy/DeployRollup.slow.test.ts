@@ -154,7 +154,7 @@ describe("lignum deploy", () => {
       yield* Effect.promise(() => chain.mine({ blocks: 1 }))
       yield* Effect.promise(() => chain.setNextBlockBaseFeePerGas({ baseFeePerGas: 10n ** 12n }))
       yield* Effect.promise(() => chain.mine({ blocks: 1 }))
-      assert.match(yield* Fiber.join(run), /asks for 1\d\d\d.* gwei per gas, and the limit is \d+.* gwei.*the next run goes on/)
+      assert.match(yield* Fiber.join(run), /asks for 1\d\d\d.* gwei per gas, and the limit is \d+.* gwei.*the next attempt goes on/)
       const before = yield* sent
       assert.isBelow(before, transactions)
 

@@ -42,7 +42,7 @@ describe("ST-12: the runs of a new rollup", () => {
     expect(figuresOf({ ...sampleChain, settleWithin })).toMatchObject(figures)
   })
 
-  it("have a longer lead if the proof for L1 needs it", () => {
+  it("have a longer lead if the final proof needs it", () => {
     expect(figuresOf(patient, { encodeTime: 6 * 60_000 })).toMatchObject({ run: 80, lead: 27 })
   })
 

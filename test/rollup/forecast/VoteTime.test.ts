@@ -18,7 +18,7 @@ it("a file without signalIdle keeps its contracts, and the open race needs none"
   expect([proposeIdle(open.parameters), warningOf(open, 600)]).toEqual([undefined, ""])
 })
 
-it.each([[6, 31], [60, 41], [240, 74]])("a proof for L1 of %i s needs %i minutes, which ends the warning", (seconds, minutes) => {
+it.each([[6, 31], [60, 41], [240, 74]])("a final proof of %i s needs %i minutes, which ends the warning", (seconds, minutes) => {
   const proposed = proposeIdle(led.parameters, 1_000 * seconds)
   expect(Duration.toMinutes(proposed)).toBe(minutes)
   expect(warningOf(led, seconds)).toContain(`\`market.signalIdle\` "${minutes} minutes"`)
@@ -28,7 +28,7 @@ it.each([[6, 31], [60, 41], [240, 74]])("a proof for L1 of %i s needs %i minutes
 it("a very slow proof gets a warning, and no value that would stop honest votes", () => {
   const proposed = proposeIdle(led.parameters, 600_000)
   expect(Duration.toMinutes(proposed)).toBe(90)
-  expect(warningOf(withIdle(led, proposed), 600)).toContain("make the proof for L1 faster")
+  expect(warningOf(withIdle(led, proposed), 600)).toContain("make the final proof faster")
 })
 
 const upgradeWarningOf = (terms, seconds = 60) => Array.from(heldRunRisks(terms, 1_000 * seconds), ({ cure }) => cure).join()

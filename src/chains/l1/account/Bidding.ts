@@ -59,7 +59,9 @@ export const limitsOf = (by: FeeLimits): SenderLimits => ({
 export const explainNoBid = (hold: NoBid, account: string): string => {
   switch (hold._tag) {
     case "GasTooDear": {
-      const [what, field] = hold.bound._tag === "Tip" ? ["a tip of ", "maxPriorityFeePerGas"] : ["", "maxFeePerGas"]
+      const [what, field] = hold.bound._tag === "Tip"
+        ? ["a priority fee of ", "maxPriorityFeePerGas"]
+        : ["", "maxFeePerGas"]
       return `L1 asks for ${what}${gwei(hold.price)} per gas, and the limit is ${gwei(hold.bound.price)}. ` +
         `Wait until gas is cheaper, or raise ${field}`
     }
@@ -76,7 +78,7 @@ export const explainNoBid = (hold: NoBid, account: string): string => {
 }
 
 const explainOutbid = ({ fees }: Outbid): string =>
-  `L1 keeps an earlier transaction with its nonce, and ${gwei(fees.maxFeePerGas)} per gas with a tip of ` +
+  `L1 keeps an earlier transaction with its nonce, and ${gwei(fees.maxFeePerGas)} per gas with a priority fee of ` +
   `${gwei(fees.maxPriorityFeePerGas)} do not replace it. Wait until that is included, or raise maxFeePerGas and ` +
   "maxPriorityFeePerGas"
 

@@ -208,8 +208,8 @@ export const requirementsOf = (client: PublicClient, deployment: Deployment, exp
       ["StateUpdate's vault", found[2], deployment.vault],
       ["StateUpdate's prover registry", found[3], deployment.provers],
       ["the vault's registry", found[4], deployment.registry],
-      ["the fee signal's vault", found[5], deployment.vault],
-      ["the fee signal's prover registry", found[6], deployment.provers]
+      ["FeeSignal's vault", found[5], deployment.vault],
+      ["FeeSignal's prover registry", found[6], deployment.provers]
     ])
   }
 

@@ -88,7 +88,7 @@ export const compareMarket = async (
       )
     ),
     // These two repeat what the vault says, so that one wrong value is reported once.
-    ["the fee signal's signalIdle", signalIdle, rules.signalIdle],
+    ["FeeSignal's signalIdle", signalIdle, rules.signalIdle],
     ["StateUpdate's refundsGas", refunds, hasFund({ market: rules })]
   ]
 }

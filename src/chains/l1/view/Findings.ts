@@ -91,8 +91,8 @@ const inconsistenciesOf = ({ behind, beyond, tip, updates }: RollupState): Reado
   const isAroundTip = behind.number <= tip.number && tip.number < (waiting[0]?.number ?? Infinity)
   const isChain = isAroundTip && isLinked([behind, ...waiting])
   return [
-    ...isChain ? [] : ["the checkpoints in the logs form no chain through the tip"],
-    ...isRising([...settled, tip.number + 1]) ? [] : ["the updates in the logs do not lead to the tip"]
+    ...isChain ? [] : ["the checkpoints in the logs form no chain through the last settled block"],
+    ...isRising([...settled, tip.number + 1]) ? [] : ["the updates in the logs do not lead to the last settled block"]
   ]
 }
 
@@ -122,17 +122,17 @@ const rowsOf = (state: RollupState, facts: Facts): ReadonlyArray<Row> => {
   return [
     ["the number of reverts", facts.generation, state.generation],
     ["the number of reverts", facts.generation, counts.reverts],
-    ["the tip at the last revert", facts.floor, revert?.tip ?? facts.floor],
+    ["the settled block at the last revert", facts.floor, revert?.tip ?? facts.floor],
     ["the newest checkpoint", facts.headId, (beyond.at(-1)?.checkpoint ?? behind)?.id],
     ["the number of checkpoints", facts.depth, counts.checkpoints - counts.dead],
-    ["the tip", `${facts.tip.number} (${facts.tip.hash})`, `${tip?.number} (${tip?.hash})`],
+    ["the last settled block", `${facts.tip.number} (${facts.tip.hash})`, `${tip?.number} (${tip?.hash})`],
     ["the validators' epoch", facts.epoch, validators?.epoch],
     ["the time of the announced revert", facts.revertDueAt ?? "none", state.revertDueAt ?? "none"],
     ["the successor", successorText(facts.successor), successorText(state.successor)],
     ["the number of upgrades", facts.predecessors, state.predecessors],
     ["the vault's debt in wei", facts.debts, state.books.debts],
     ["the number of provers", facts.proverCount, provers.length],
-    ["the provers' multiplier", facts.signal.multiplier, multiplierBy(state, facts.signal)],
+    ["the price votes' multiplier", facts.signal.multiplier, multiplierBy(state, facts.signal)],
     ...lineRows(state, facts)
   ]
 }

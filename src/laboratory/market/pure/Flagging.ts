@@ -27,7 +27,7 @@ import type { Block } from "./Ledger.ts"
 import type { Prover } from "./Prover.ts"
 
 const transaction: Weight = { kind: "flag", gas: flagGas, worth: null }
-const subject = "the flag"
+const subject = "the price vote"
 
 /** The signal's multiplier in this L1 block, in millionths. */
 export const multiplierNow = ({ at, state: { parameters, signal } }: Chain): bigint => multiplierIn(parameters, signal, epochOf(parameters, at))

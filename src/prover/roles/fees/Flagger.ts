@@ -42,13 +42,13 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
   const signal = rollup.onceABlock(l1.signal)
 
   const terms = { block: null, worth: options.maxCost ?? null, expiresAt: null, expected: [] }
-  const orObstacle = makeOrObstacle("flag the price")
+  const orObstacle = makeOrObstacle("vote for a higher price")
   const petition = Effect.fnUntraced(function*(round: bigint) {
     const key = `${l1.feeSignal}/petition/${round}`
     if (Option.isSome(yield* store.outgoing("flag", key))) return
     const subject = `the petition of round ${round}`
     yield* outbox.offer({ ...terms, call: { kind: "flag", petition: true }, key, subject })
-    yield* Effect.logInfo("petitioning for a higher price: other provers settle on time, so L1 counts no flags")
+    yield* Effect.logInfo("petitioning for a higher price: other provers settle on time, so L1 counts no price votes")
   })
 
   /** In L1's time, which may differ from the headers'. */
@@ -79,10 +79,10 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
       if (round !== undefined) yield* petition(round)
       return epoch.failure
     }
-    const subject = `the flag of epoch ${epoch.success}`
+    const subject = `the price vote of period ${epoch.success}`
     yield* outbox.offer({ ...terms, call: { kind: "flag" }, key, subject })
     yield* Effect.logInfo(
-      `flagging in epoch ${epoch.success}: the price leaves a margin of ${shortAmount(wanted.success.margin)} per prover gas, below ${
+      `voting for a higher price in period ${epoch.success}: the price leaves a margin of ${shortAmount(wanted.success.margin)} per prover gas, below ${
         shortAmount(options.minMargin)
       }`
     )

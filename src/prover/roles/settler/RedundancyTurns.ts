@@ -129,7 +129,7 @@ export class RedundancyTurns {
 
   /** Looks once in each `tick` while a turn is unfinished, and otherwise with each new block of L1. */
   readonly run = Effect.fnUntraced(function*(this: RedundancyTurns, tick: Duration.Input) {
-    const [rollup, wakeup, orObstacle] = [yield* RollupView, new Wakeup(), makeOrObstacle("use its redundancy turn")]
+    const [rollup, wakeup, orObstacle] = [yield* RollupView, new Wakeup(), makeOrObstacle("make its redundant proof")]
     let shown: OpenTurn | undefined
     yield* (yield* RoleFibers).fork(wakeup.follow(rollup.changes))
     return yield* wakeup.loop(Effect.gen({ self: this }, function*() {

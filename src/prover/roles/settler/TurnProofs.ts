@@ -107,6 +107,6 @@ export class TurnProofs {
       )
     yield* Effect.raceFirst(Effect.forEach(positions, proveOne, { concurrency: "unbounded" }), givingUp)
     if (unfinished.size === 0) return
-    yield* (yield* ProverPool).cancel({ blocks: Array.from(unfinished, blockAt), merges: [], reason: "its redundancy turn has ended" })
+    yield* (yield* ProverPool).cancel({ blocks: Array.from(unfinished, blockAt), merges: [], reason: "its redundant proof is no longer wanted" })
   })
 }

@@ -106,7 +106,7 @@ const openBehind = Effect.fnUntraced(function*(cap, tip, limits = {}) {
 })
 
 for (const [tip, funds] of [[1n, 10n ** 18n], [4n, 10n ** 18n], [1n, 72_000n * 30n * gwei]]) {
-  test(`an unknown transaction with a tip of ${tip} gwei is replaced within the limits and ${funds} wei`, function*() {
+  test(`an unknown transaction with a priority fee of ${tip} gwei is replaced within the limits and ${funds} wei`, function*() {
     const { chain, line, paid, pay } = yield* openBehind(5n, tip)
     yield* Ref.set(line.funds, funds)
     yield* Effect.timeout(pay(), "90 seconds")
@@ -123,7 +123,7 @@ test("an unknown transaction that the limits cannot replace is not said to offer
   const logger = Logger.layer([Logger.make(({ message }) => log.push(message))])
   const paying = yield* Effect.forkChild(Effect.provide(pay(), logger))
   yield* pass("5 minutes")
-  assert.match(yield* manager.waitsFor, /an earlier transaction.* 100 gwei per gas with a tip of 5 gwei do not replace it/)
+  assert.match(yield* manager.waitsFor, /an earlier transaction.* 100 gwei per gas with a priority fee of 5 gwei do not replace it/)
   assert.notMatch(log.join(), /offers at least|provider/)
   yield* chain.forget
   yield* Effect.timeout(Fiber.join(paying), "90 seconds")

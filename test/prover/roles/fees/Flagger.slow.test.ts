@@ -102,7 +102,10 @@ describe("ND-3: a flag and the settler share one account", () => {
       yield* pass(20)
       const pending = Option.getOrThrow(yield* (yield* Store).inFlight)
       assert.strictEqual(pending.kind, "flag")
-      assertDoing((yield* now((yield* Settler).changes())).activity, { _tag: "Sending", transaction: { _tag: "Waiting", subject: "the flag of epoch 0" } })
+      assertDoing((yield* now((yield* Settler).changes())).activity, {
+        _tag: "Sending",
+        transaction: { _tag: "Waiting", subject: "the price vote of period 0" }
+      })
       assert.strictEqual((yield* (yield* Store).allOutgoing).length, 1, "no update is signed")
       yield* Ref.set(holdBack, false)
       yield* until("an update", Effect.map(settledTo, (all) => all.length > 0))
@@ -118,7 +121,7 @@ describe("ND-3: a flag and the settler share one account", () => {
       yield* until("an update is stored", Effect.map(Effect.flatMap(Store, (store) => store.allOutgoing), (all) => all.length > 0))
       yield* active
       yield* pass(20)
-      assertDoing(yield* flagging, { _tag: "Held", subject: "the flag of epoch 0", hold: { _tag: "AnotherFirst", subject: "the update to block 3" } })
+      assertDoing(yield* flagging, { _tag: "Held", subject: "the price vote of period 0", hold: { _tag: "AnotherFirst", subject: "the update to block 3" } })
       assert.isTrue(Option.isNone(yield* theFlag))
       yield* Ref.set(holdBack, false)
       yield* until("the flag", Effect.map(flagged, (all) => all.length > 0))

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest"
 import { proofsInSpike, slotsBeyondProofs, spikes } from "../../../../bench/busy/races.ts"
 
-it.each(["beyond the budget", "with short dips"])("a spike %s costs at most two proofs for L1", async (name) => {
+it.each(["beyond the budget", "with short dips"])("a spike %s costs at most two final proofs", async (name) => {
   expect(await proofsInSpike(1, spikes[name])).toBeLessThanOrEqual(2)
 })
 

@@ -191,11 +191,11 @@ export const PricePanel = () => {
         </dd>
         <dt>Backlog</dt>
         <dd>{short(now.unproven)} prover gas is not settled</dd>
-        <dt>Signal</dt>
-        <dd>{now.signal === 1 ? "provers have not raised the price" : `provers' flags on L1 multiply the price by ${now.signal.toPrecision(3)}`}</dd>
+        <dt>Price votes</dt>
+        <dd>{now.signal === 1 ? "provers have not raised the price" : `price votes on L1 multiply the price by ${now.signal.toPrecision(3)}`}</dd>
         {now.flagging !== null && (
           <>
-            <dt>Flag</dt>
+            <dt>Own vote</dt>
             <dd>{now.flagging}</dd>
           </>
         )}
