@@ -28,10 +28,10 @@ const worstDay = (plan: Plan, price: bigint): Fact => {
   const updates = Math.max(load.updates, load.blocks / terms.settling.blocksPerUpdate)
   const baseFee = rulesOf(terms.parameters).refundMaxBaseFee
   const { total } = dailyCost({ ...load, updates }, { ...costTermsOf(plan), price }, { ...gasPrice, baseFee })
-  const blocks = `full blocks of ${gasText(gasLimit)}${factor > 1 ? `, times ${factor} under the gas schedule` : ""}`
+  const blocks = `full blocks of ${gasText(gasLimit)}${factor > 1 ? `, times ${factor} by the schedule` : ""}`
   const unbounded = counters.filter((counter) => !countsCalls(counter))
   const extra = unbounded.length === 0 ? "" : `. Surcharges for ${unbounded.join(", ")} come on top`
-  return ["worst day", ether(total), `with ${blocks}, the price ceiling, and refunds at ${gwei(baseFee)}${extra}`]
+  return ["worst day", ether(total), `with ${blocks}, the ceiling, and refunds at ${gwei(baseFee)}${extra}`]
 }
 
 export function* worstDayFacts(plan: Plan): Generator<Fact> {
