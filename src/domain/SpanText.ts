@@ -2,6 +2,7 @@
  * Writes lengths of time for people. It imports nothing, so that the pages stay small.
  */
 
+export const minute = 60_000
 export const day = 86_400_000
 
 /** Milliseconds as "45 s", "12 min", "4 h 30 min" or "9 days". Rounds down, so no deadline looks further than it is. */
@@ -16,5 +17,10 @@ export const spanText = (milliseconds: number): string => {
 
 /** For times that a reader compares, where whole minutes would hide the difference. */
 export const secondsText = (milliseconds: number): string => `${Math.ceil(milliseconds / 1_000)} s`
+
+export const toWholeMinutes = (milliseconds: number): number => minute * Math.ceil(milliseconds / minute)
+
+/** As a configuration file states a time, rounded up. */
+export const minutesText = (milliseconds: number): string => `${Math.ceil(milliseconds / minute)} minutes`
 
 export const timeOf = (seconds: number): string => `${new Date(1_000 * seconds).toISOString().slice(0, 19).replace("T", " ")} UTC`

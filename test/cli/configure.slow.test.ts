@@ -133,6 +133,31 @@ it.live("`deploy` shows the advised bond first, and `check deployment` warns of 
     })
   }))
 
+it.live("it and `deploy` warn of a target that an absent leader misses, until the team takes a named target", () =>
+  Effect.gen(function*() {
+    const { chain, command, folder, l1 } = yield* team
+    const config = `${folder}/rollup.json`
+    const configure = (target) => {
+      rmSync(config, { force: true })
+      const words = `${command} --price 1000gwei --l1 ${l1} --source ${chain} --strangers yes --settle-within`
+      return Effect.promise(() => lignumHere([...words.split(" "), target]))
+    }
+    const warning = /if a leader is absent.*--settle-within "(.+?)".*`settleWithin` to "(.+?)"/
+    const [, anew] = warning.exec((yield* configure("15 minutes")).stderr)
+    expect(yield* configure(anew)).toMatchObject({ code: 0, stderr: expect.not.stringContaining("leader is absent") })
+
+    yield* configure("15 minutes")
+    const { address } = privateKeyToAccount(readFileSync(`${folder}/l1.key`, "utf8").trim())
+    yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(l1) }).setBalance({ address, value: 10n ** 22n }))
+    const deploy = run(`deploy --config ${config} --source ${chain}`)
+    const read = (name) => JSON.parse(readFileSync(`${folder}/${name}`, "utf8"))
+    const [, , settleWithin] = warning.exec((yield* deploy).stderr)
+    const { settleWithin: _, ...deployed } = read("join.json")
+    writeFileSync(config, JSON.stringify({ ...read("rollup.json"), settleWithin }))
+    expect(yield* deploy).toMatchObject({ code: 0, stderr: expect.not.stringContaining("leader is absent") })
+    expect(read("join.json")).toMatchObject(deployed)
+  }))
+
 it.live("it takes the key folder's schedule if the node counts, and proposes a reserve", () =>
   Effect.gen(function*() {
     const { command, folder, l1 } = yield* team

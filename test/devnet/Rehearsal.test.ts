@@ -79,7 +79,7 @@ it.live("a new folder has the recommended configuration, with one governor for a
     const { terms } = yield* draftOf(documentOf("rollup.json", first), 2)
     const { blockGas, parameters, price } = withMarketRules(terms, builtInSystems.ultrahonk)
     expect(sharingWarnings(withMarketRules(terms, builtInSystems.ultrahonk))).toEqual([])
-    expect([...draftWarnings(parameters, { ...price, blockGas, schedule: {} }), ...idleWarnings(parameters)]).toEqual([])
+    expect([...draftWarnings(parameters, { ...price, blockGas, schedule: {} }), ...idleWarnings({ parameters })]).toEqual([])
   }))
 
 it.live("a new folder's batches keep the cap of an EVM chain, also with mock proofs", () =>

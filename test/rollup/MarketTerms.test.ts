@@ -128,6 +128,35 @@ describe("what follows from the highest base fee", () => {
     expect(sharingWarnings(await termsOf({ ...fields, market: { ...market, ...section } })).join()).toMatch(warning)
   })
 
+  it("warns if `leaderProofTime` leaves the final proof no time, and both cures end the warning", async () => {
+    const warningsOf = async (section) => sharingWarnings(await termsOf({ market: { ...market, ledRuns: true, ...section } }), 60_000)
+    expect(await warningsOf({ leaderProofTime: "25 minutes" })).toEqual([
+      expect.stringContaining(`lower it to "1380 seconds" or less, or raise \`market.leadTime\``)
+    ])
+    expect(await warningsOf({ leaderProofTime: "1380 seconds" })).toEqual([])
+    expect(await warningsOf({ leaderProofTime: "25 minutes", leadTime: "26 minutes" })).toEqual([])
+  })
+
+  it.each([
+    [{ patience: "22 minutes" }, 0, "14 minutes"],
+    [{ patience: "14 minutes", signalIdle: "20 minutes" }, 0, "12 minutes"],
+    [{ patience: "14 minutes", signalIdle: "1280 seconds" }, 0, "13 minutes"],
+    [{ patience: "14 minutes", leaderProofTime: "22 minutes" }, 0, "15 minutes"],
+    [{ patience: "2 minutes" }, 0, "3 minutes"],
+    [{ patience: "4 minutes" }, 120_000, "6 minutes"],
+    [{ patience: "19 minutes" }, 150_000, "17 minutes"]
+  ])("%j with a final proof of %i ms is told to change its patience, and %s cure it", async (section, encodeTime, patience) => {
+    const warningsOf = async (change) => {
+      const terms = await termsOf({ checkpointInterval: 64, market: { ...market, ledRuns: true, ...section, ...change } })
+      return sharingWarnings(terms, encodeTime)
+    }
+    const warnings = await warningsOf({})
+    expect(warnings).not.toEqual([])
+    for (const warning of warnings) expect(warning).toContain("the lead time (1.5 times `market.patience`")
+    expect(await warningsOf({ patience })).toEqual([])
+    expect(await warningsOf({ leadTime: `${1.5 * parseInt(section.patience)} minutes` })).not.toContainEqual(expect.stringContaining("patience"))
+  })
+
   it("warns if the final proof lets absent leaders' delays add up, or takes a quarter of the lead", async () => {
     const terms = await termsOf({ market: { ...market, ledRuns: true } })
     expect([359_000, 420_000].map((time) => sharingWarnings(terms, time).join())).toEqual([

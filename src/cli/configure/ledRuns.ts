@@ -1,7 +1,7 @@
 /**
  * Adds led runs to the draft of an open race. Their lead depends on the traffic, which only that draft has measured.
  */
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import type { decodeDraft } from "../../rollup/config/readRollupFile.ts"
 import type { RollupFile } from "../../rollup/config/RollupFile.ts"
@@ -21,7 +21,7 @@ export const withLedRuns = Effect.fnUntraced(function*(
 ): Step<Drafted> {
   const terms = { ...race.draft, market: { ...race.draft.market!, ledRuns: true } }
   const workload = sourceWorkload(terms, yield* readSystem(keys), yield* readSpeed(keys))!
-  const led = ledRunFields(workload, race.draft)
+  const led = ledRunFields(workload, Duration.toMillis(race.draft.settleWithin!))
   const json = { ...race.json, ...led, market: { ...race.json.market, ...led.market } }
   // A second sample of the traffic could lead to other sizes.
   const traffic = { ...race.draft.source!.traffic, blockTime: `${workload.traffic.blockTime} millis` }

@@ -90,7 +90,7 @@ export const previewDraft = Effect.fnUntraced(function*(
   const ruleGas = ruleGasFacts(terms, l1.fork, (ledRuns, fork) => {
     const market = { ...Struct.omit(draft.market!, ["patience"]), ledRuns }
     const workload = sourceWorkload({ ...draft, market }, system, speed, fork)!
-    return ledRuns ? withBestLead(workload, draft) : workload
+    return ledRuns ? withBestLead(workload, Duration.toMillis(draft.settleWithin!)) : workload
   })
   return {
     rise,
@@ -109,6 +109,6 @@ export const previewDraft = Effect.fnUntraced(function*(
       bondFact(terms.parameters, bond),
       ...firstDay === undefined ? [] : firstDayFacts(firstDay, plan)
     ],
-    warnings: [...sizing?.warnings ?? [], ...warnings, ...stallWarnings(plan), ...idleWarnings(terms.parameters, speed.encodeTime)]
+    warnings: [...sizing?.warnings ?? [], ...warnings, ...stallWarnings(plan), ...idleWarnings(terms, speed.encodeTime)]
   }
 })

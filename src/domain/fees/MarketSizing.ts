@@ -72,6 +72,8 @@ export const patienceFor = (updateBlocks: number, blockTime: number): number => 
 /** The usual lead time (ST-12). A leader needs its node's patience, and then the time of the proof for L1. */
 export const leadTimeAfter = (patience: number): number => patience * 3 / 2
 
+export const patienceWithin = (leadTime: number): number => leadTime * 2 / 3
+
 export const leadTimeFor = (updateBlocks: number, blockTime: number): number => {
   return leadTimeAfter(patienceFor(updateBlocks, blockTime))
 }

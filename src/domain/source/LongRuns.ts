@@ -5,8 +5,7 @@
  * waits can follow the lead. A lead of just the time that the last proofs need fails, though: helpers prove a shunned
  * leader's batches one lead after seeing each, so they work in vain as far as runs outgrow the lead.
  */
-
-const minute = 60_000
+import { minute } from "../SpanText.ts"
 
 /** Only with this lead may a run outgrow it. */
 const usualLead = 21 * minute
@@ -50,10 +49,16 @@ export const suitsLead = (lead: number, { batchProof, busyTime, time }: Run, enc
   return time <= longest && busyTime >= holdInBacklog(lead, encodeTime) && batchProof <= lead / 3
 }
 
+/** With a longer proof of a run's last batch, the final proof ends after the lead. In whole seconds. */
+export const longestProof = (lead: number, encodeTime: number): number => {
+  return 1_000 * Math.floor((lead - encodeTime) / 1_000)
+}
+
 /**
  * The `leaderProofTime` (OC-7). It leaves half of the lead to the rest, unless that would exclude the planned speed.
  * It is at least a minute, because a real proof of an empty batch takes time too.
  */
-export const leaderProofTimeFor = (batchProof: number, lead: number): number => {
-  return Math.max(Math.min(leaderSlack * batchProof, lead / 2), 1.5 * batchProof, minute)
+export const leaderProofTimeFor = (batchProof: number, lead: number, encodeTime: number): number => {
+  const wanted = Math.max(Math.min(leaderSlack * batchProof, lead / 2), 1.5 * batchProof, minute)
+  return Math.max(Math.min(wanted, longestProof(lead, encodeTime)), batchProof)
 }

@@ -130,6 +130,13 @@ export const leadTimeOf = ({ leadTime }: MarketSection, patience: number): numbe
   return Duration.toMillis(leadTime ?? leadTimeAfter(patience))
 }
 
+/** What a warning tells the team to change. A deployed rollup's patience is permanent, but its lead time is not. */
+export const leadName = (market: MarketSection | undefined): string => {
+  return market?.patience === undefined || market.leadTime !== undefined
+    ? "`market.leadTime`"
+    : "the lead time (1.5 times `market.patience`; after the deployment, add `market.leadTime` instead)"
+}
+
 const sizingOf = (file: MarketFields, { highestBaseFee }: MarketSection): SizingTerms => ({
   patience: statedPatience(file.market),
   parameters: file.parameters,

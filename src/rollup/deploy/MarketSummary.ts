@@ -6,9 +6,9 @@ import type { Unit } from "../../domain/BatchWords.ts"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { backlogLeadOf, deputyTimeOf } from "../../domain/contracts/Lead.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { holdInBacklog } from "../../domain/source/LongRuns.ts"
+import { holdInBacklog, longestProof } from "../../domain/source/LongRuns.ts"
 import type { Fact } from "../config/Fact.ts"
-import { patienceOf } from "../config/MarketTerms.ts"
+import { leadName, patienceOf } from "../config/MarketTerms.ts"
 import { sharingFacts } from "../forecast/Sharing.ts"
 import { explainOrigin, type Refund } from "../refund/Refunds.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
@@ -60,13 +60,15 @@ const leastDeputyTime = 30
  *
  * @param encodeTime of the proof for L1, in milliseconds
  */
-export function* leadWarnings({ blockTime, checkpointInterval, parameters }: RollupTerms, encodeTime: number = 0): Generator<string> {
+export function* leadWarnings(terms: RollupTerms, encodeTime: number = 0): Generator<string> {
+  const { blockTime, checkpointInterval, market, parameters } = terms
   const { leadTime = 0, signalIdle, updateBlocks, updateInterval } = rulesOf(parameters)
   if (leadTime === 0) return
+  const lead = leadName(market)
   const run = updateBlocks * Duration.toSeconds(blockTime)
   if (run < Math.max(120, holdInBacklog(1_000 * leadTime, encodeTime) / 1_000)) {
     yield `a run of ${countOf(updateBlocks, "block")} takes only ${inMinutes(run)}, so leaders can fall behind: ` +
-      `raise \`settling.blocksPerUpdate\`, or ${run < 120 ? "remove `market.ledRuns`" : "lower `market.leadTime`"}`
+      `raise \`settling.blocksPerUpdate\`, or ${run < 120 ? "remove `market.ledRuns`" : `lower ${lead}`}`
   }
   if (updateBlocks % checkpointInterval !== 0) {
     yield "runs end between checkpoints, which takes from their leaders' time: " +
@@ -77,24 +79,29 @@ export function* leadWarnings({ blockTime, checkpointInterval, parameters }: Rol
       `raise \`checkpointInterval\` to ${updateBlocks}, or remove \`market.patience\` before the deployment`
   }
   if (leadTime <= updateInterval) {
-    yield `the lead time can end before a run is complete: raise \`market.leadTime\` above ${inMinutes(updateInterval)}`
+    yield `the lead time can end before a run is complete: raise ${lead} above ${inMinutes(updateInterval)}`
   }
   if (signalIdle > 0 && leadTime >= signalIdle) {
-    yield `a leader can make price votes count by waiting: keep \`market.leadTime\` below ${inMinutes(signalIdle)}, ` +
+    yield `a leader can make price votes count by waiting: keep ${lead} below ${inMinutes(signalIdle)}, ` +
       "the rollup's `signalIdle`, which no upgrade changes"
   }
   if (leadTime >= parameters.targetLag) {
-    yield "a leader earns the age bonus by waiting: keep `market.leadTime` below `parameters.targetLag`"
+    yield `a leader earns the age bonus by waiting: keep ${lead} below \`parameters.targetLag\``
   }
   if (encodeTime >= 1_000 * backlogLeadOf(rulesOf(parameters))) {
     yield "a leader after a late one has too little time for the final proof, and loses its run: " +
-      `raise \`market.leadTime\` above ${inMinutes(4 * encodeTime / 1_000)}`
+      `raise ${lead} above ${inMinutes(4 * encodeTime / 1_000)}`
+  }
+  const longest = longestProof(1_000 * leadTime, encodeTime)
+  if (longest > 0 && Duration.toMillis(market?.leaderProofTime ?? Duration.zero) > longest) {
+    yield "`market.leaderProofTime` lets provers lead that cannot finish the final proof in time, and lose their " +
+      `runs: lower it to "${longest / 1_000} seconds" or less, or raise ${lead}`
   }
   const deputyTime = deputyTimeOf(parameters)
   if (deputyTime < leastDeputyTime) {
     const cure = leadTime < 8 * leastDeputyTime
-      ? `raise \`market.leadTime\` to ${inMinutes(8 * leastDeputyTime)}`
-      : "keep `market.leadTime` a minute or more below `signalIdle` and `parameters.targetLag`"
+      ? `raise ${lead} to ${inMinutes(8 * leastDeputyTime)}`
+      : `keep ${lead} a minute or more below \`signalIdle\` and \`parameters.targetLag\``
     yield `a deputy has only ${deputyTime} s, so the run of a late leader is a race that rewards withholding: ${cure}`
   }
 }

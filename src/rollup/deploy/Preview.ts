@@ -155,7 +155,7 @@ export const showPreview = (
       ...file.source?.closeOnPause === false ? yield* cutWarnings(rollup) : [],
       ...file.bootstrap.length === 0 ? [withoutFirstPeer] : [],
       ...baseFee === undefined ? [] : [...marketWarnings(file, baseFee, isPublicTestnet(options.chainId)), ...incentiveWarnings(file)],
-      ...baseFee === undefined ? [] : idleWarnings(file.parameters, rollup.speed.encodeTime),
+      ...baseFee === undefined ? [] : idleWarnings(file, rollup.speed.encodeTime),
       ...sharingWarnings(file, rollup.speed.encodeTime),
       ...governance.warnings,
       ...refunds.flatMap(({ warning }) => warning ?? [])

@@ -3,24 +3,22 @@
  */
 import { Array, Duration, Order } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
-import { leadTimeFor } from "../../domain/fees/MarketSizing.ts"
+import { leadTimeFor, patienceWithin } from "../../domain/fees/MarketSizing.ts"
 import { gasText } from "../../domain/Gas.ts"
-import { holdInBacklog, leaderProofTimeFor, leadsFor } from "../../domain/source/LongRuns.ts"
+import { absenceFor, holdInBacklog, leaderProofTimeFor, leadsFor, longestProof } from "../../domain/source/LongRuns.ts"
 import * as Sizing from "../../domain/source/Sizing.ts"
-import { secondsText, spanText } from "../../domain/SpanText.ts"
+import { minute, minutesText, secondsText, spanText, toWholeMinutes } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
+import { leadName } from "../config/MarketTerms.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 import { sizesOf } from "../config/Workload.ts"
-
-type Target = Pick<RollupTerms, "settleWithin">
-
-const minute = 60_000
+import { keptTime } from "./Sharing.ts"
 
 /** A short target may take so many times the gas, to be met although a leader is absent. */
 const dearest = 1.5
 
 const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
-  return leadsFor(led.speed.encodeTime).map((lead) => ({ ...led, lead, patience: lead * 2 / 3 }))
+  return leadsFor(led.speed.encodeTime).map((lead) => ({ ...led, lead, patience: patienceWithin(lead) }))
 }
 
 /**
@@ -28,13 +26,26 @@ const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
  *
  * @param led whose lead follows the length of a run. It stays if no fixed lead meets the target at a fair price
  */
-export const withBestLead = (led: Sizing.Workload, { settleWithin }: Target): Sizing.Workload => {
+export const withBestLead = (led: Sizing.Workload, target: number): Sizing.Workload => {
   const gasOf = (workload: Sizing.Workload): number => {
-    const sizes = settleWithin && Sizing.deriveSizes(workload, Duration.toMillis(settleWithin))
+    const sizes = Sizing.deriveSizes(workload, target)
     return sizes === undefined ? Infinity : Sizing.forecast(workload, sizes).gasADay
   }
   const [best = led] = Array.sortWith(withEachLead(led), gasOf, Order.Number)
   return gasOf(best) < dearest * gasOf(led) ? best : led
+}
+
+interface Runs extends Sizing.Forecast, Pick<Sizing.Workload, "patience"> {
+  readonly lead: number
+}
+
+/** Those that `configure` chooses. Undefined if no sizes meet the target. */
+const runsFor = (led: Sizing.Workload, target: number): Runs | undefined => {
+  const workload = withBestLead(led, target)
+  const sizes = Sizing.deriveSizes(workload, target)
+  if (sizes === undefined) return undefined
+  const lead = leadTimeFor(sizes.settling.blocksPerUpdate, sizes.blockTime)
+  return { lead, ...workload, ...Sizing.forecast(workload, sizes) }
 }
 
 export interface LedRunFields {
@@ -43,17 +54,14 @@ export interface LedRunFields {
 }
 
 /** The fields that `configure` adds to the file of an open race. */
-export const ledRunFields = (led: Sizing.Workload, target: Target): LedRunFields => {
-  const workload = withBestLead(led, target)
-  const sizes = target.settleWithin && Sizing.deriveSizes(workload, Duration.toMillis(target.settleWithin))
-  if (sizes === undefined) return { market: { ledRuns: true } }
-  const { lead = leadTimeFor(sizes.settling.blocksPerUpdate, sizes.blockTime), patience, speed } = workload
-  const { gas } = Sizing.forecast(workload, sizes).batch
-  const bound = leaderProofTimeFor(Sizing.provingTime(speed, gas), lead)
+export const ledRunFields = (led: Sizing.Workload, target: number): LedRunFields => {
+  const runs = runsFor(led, target)
+  if (runs === undefined) return { market: { ledRuns: true } }
+  const bound = leaderProofTimeFor(Sizing.provingTime(led.speed, runs.batch.gas), runs.lead, led.speed.encodeTime)
   const market = { ledRuns: true, leaderProofTime: `${Math.ceil(bound / 1_000)} seconds` }
-  if (patience === undefined) return { market }
+  if (runs.patience === undefined) return { market }
   // A prover is paid only for its own runs. Until it may vote, a rise in cost would stop settlement (FM-3).
-  return { market: { ...market, patience: `${patience / minute} minutes` }, parameters: { minUpdates: 1 } }
+  return { market: { ...market, patience: minutesText(runs.patience) }, parameters: { minUpdates: 1 } }
 }
 
 /** @param busyRun the length of a run at twice the traffic */
@@ -68,11 +76,46 @@ function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fac
   const choices = withEachLead(workload).flatMap((each) => Sizing.leastGas(each) ?? [])
   const [least] = Array.sortWith(choices, (each) => each.gasADay, Order.Number)
   if (least === undefined) return
-  const wait = spanText(minute * Math.ceil(least.wait / minute))
+  const wait = spanText(toWholeMinutes(least.wait))
   const note = `a day for a new rollup with a \`settleWithin\` of ${wait}. A still longer one saves no more`
   yield least.gasADay < 0.99 * gasADay
     ? ["a longer target", gasText(least.gasADay), note]
     : ["a longer target", "saves no gas", "because runs can grow no further"]
+}
+
+/** The next longer target, up to two hours, for which `configure` chooses runs that allow for an absent leader. */
+const targetWithAbsence = (led: Sizing.Workload, from: number): number | undefined => {
+  for (let target = toWholeMinutes(from); target <= 120 * minute; target += minute) {
+    const runs = runsFor(led, target)
+    if (runs !== undefined && runs.wait + absenceFor(runs.lead) <= target) return target
+  }
+  return undefined
+}
+
+/** `SizingReview.ts` judges the wait without an absent leader, and that with a fixed lead, because sizes cure those. */
+function* absenceWarnings(terms: RollupTerms, workload: Sizing.Workload, wait: number): Generator<string> {
+  const target = Duration.toMillis(terms.settleWithin ?? Duration.infinity)
+  const absent = wait + keptTime(terms.parameters)
+  if (absent <= target || wait > target || workload.lead !== undefined) return
+  const longer = targetWithAbsence(workload, target)
+  const anew = longer === undefined ? "without led runs" : `with --settle-within "${minutesText(longer)}"`
+  yield `if a leader is absent, its run settles after up to ${spanText(absent)}, which is longer than ` +
+    `\`settleWithin\`. For a new rollup, run \`lignum configure\` again ${anew}. ` +
+    `For a deployed one, raise \`settleWithin\` to "${minutesText(absent)}"`
+}
+
+/** @param planned the time of a batch's proof */
+function* paceWarnings({ market, parameters }: RollupTerms, planned: number, encodeTime: number): Generator<string> {
+  const lead = 1_000 * rulesOf(parameters).leadTime!
+  const takes = `a batch's proof takes ${secondsText(planned)}`
+  if (planned > longestProof(lead, encodeTime)) {
+    yield `${takes}, so a leader cannot finish the final proof in time, and loses its run: ` +
+      `raise ${leadName(market)} to ${spanText(toWholeMinutes(planned + encodeTime))}`
+  } else if (planned > Duration.toMillis(market?.leaderProofTime ?? Duration.infinity)) {
+    const seconds = Math.ceil(leaderProofTimeFor(planned, lead, encodeTime) / 1_000)
+    yield `${takes}, which is more than \`market.leaderProofTime\`, so only the fastest provers book runs: ` +
+      `write "${seconds} seconds" there, run \`lignum deploy\`, and hand out the new join.json`
+  }
 }
 
 export interface RunsReview {
@@ -84,7 +127,7 @@ export interface RunsReview {
 export const reviewRuns = (terms: RollupTerms, workload: Sizing.Workload): RunsReview | undefined => {
   const { leadTime, updateBlocks } = rulesOf(terms.parameters)
   if (!leadTime) return undefined
-  const { batch, gasADay } = Sizing.forecast(workload, sizesOf(terms))
+  const { batch, gasADay, wait } = Sizing.forecast(workload, sizesOf(terms))
   const busy = Sizing.forecast(workload, sizesOf(terms), Sizing.room)
   const run = updateBlocks * batch.time
   const planned = Sizing.provingTime(workload.speed, batch.gas)
@@ -98,9 +141,6 @@ export const reviewRuns = (terms: RollupTerms, workload: Sizing.Workload): RunsR
       : ["a leader may need", secondsText(bound), `for a batch's proof, which is planned to take ${plannedText}`],
     ...targetFacts(workload, gasADay)
   ]
-  const seconds = Math.ceil(leaderProofTimeFor(planned, 1_000 * leadTime) / 1_000)
-  const tooShort = `a batch's proof takes ${plannedText}, which is more than \`market.leaderProofTime\`, so only ` +
-    `the fastest provers book runs: write "${seconds} seconds" ` +
-    "there, run `lignum deploy`, and hand out the new join.json"
-  return { facts, warnings: planned > (bound ?? Infinity) ? [tooShort] : [] }
+  const pace = paceWarnings(terms, planned, workload.speed.encodeTime)
+  return { facts, warnings: [...absenceWarnings(terms, workload, wait), ...pace] }
 }

@@ -30,13 +30,18 @@ export function* sharingFacts({ assignedBlocks, leadTime = 0 }: MarketRules): Ge
     : ["provers", "book runs", "one for each bond. A leader with enough workers proves its run alone"]
 }
 
+/** The milliseconds for which an absent leader and its deputy keep a run. No run is kept for longer (ST-12). */
+export const keptTime = (parameters: ProtocolParameters): number => {
+  const { leadTime = 0 } = rulesOf(parameters)
+  return 1_000 * Math.min(leadTime + deputyTimeOf(parameters), parameters.idleFallback)
+}
+
 /** @param wait the longest wait of a block whose leader settles it, in milliseconds, if that is known */
 export function* absenceFacts(parameters: ProtocolParameters, wait: number = Infinity): Generator<Fact> {
   const lead = 1_000 * (rulesOf(parameters).leadTime ?? 0)
   if (lead === 0) return
   const deputy = 1_000 * deputyTimeOf(parameters)
-  // No run is kept for longer (ST-12).
-  const kept = Math.min(lead + deputy, 1_000 * parameters.idleFallback)
+  const kept = keptTime(parameters)
   const value = wait === Infinity ? `${spanText(kept)} more` : `up to ${spanText(wait + kept)}`
   const parts = `${spanText(lead)} for the leader, and ${spanText(deputy)} for its deputy`
   yield ["absent leader", value, `is the settlement latency of its run, with ${parts}`]

@@ -8,15 +8,11 @@ import type { ProtocolParameters } from "../../domain/contracts/ProtocolParamete
 import { longestHold } from "../../domain/settling/RaiseHold.ts"
 import { fitsTakeover, takeoverTime } from "../../domain/settling/Takeover.ts"
 import { assumedSpeed } from "../../domain/source/Sizing.ts"
-import { spanText } from "../../domain/SpanText.ts"
+import { minutesText, spanText, toWholeMinutes } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
 import type { Risk } from "../config/Incentives.ts"
-import { withChangedRules } from "../config/MarketTerms.ts"
+import { leadName, withChangedRules } from "../config/MarketTerms.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
-
-const minute = 60_000
-
-const toWholeMinutes = (time: number): number => minute * Math.ceil(time / minute)
 
 /** With the step that `configure` writes, so many raises reach its ceiling. Each takes an epoch. */
 const raises = 3
@@ -51,15 +47,15 @@ export const withIdle = <Terms extends RollupTerms>(terms: Terms, signalIdle: Du
 
 /** Also for `deploy`, because the file, the traffic or the proof system may have changed since `configure`. */
 export function* idleWarnings(
-  parameters: ProtocolParameters,
+  { market, parameters }: Pick<RollupTerms, "market" | "parameters">,
   encodeTime: number = assumedSpeed.encodeTime
 ): Generator<string> {
   const { leadTime, signalIdle } = rulesOf(parameters)
   const needed = toWholeMinutes(takeoverTime(parameters, encodeTime))
   if (!leadTime || needed <= 1_000 * signalIdle) return
   const cure = needed <= longestIdle(parameters)
-    ? `Before you deploy, write \`market.signalIdle\` "${needed / minute} minutes" into rollup.json. It is permanent`
-    : "A `market.signalIdle` of that length would also stop honest votes, so lower `market.leadTime`, " +
+    ? `Before you deploy, write \`market.signalIdle\` "${minutesText(needed)}" into rollup.json. It is permanent`
+    : `A \`market.signalIdle\` of that length would also stop honest votes, so lower ${leadName(market)}, ` +
       "or make the final proof faster"
   yield `price votes count after ${spanText(1_000 * signalIdle)}, but rivals may need ${spanText(needed)} to settle ` +
     `a run that its leader holds back. So an operator with two bonds can vote the price up. ${cure}`

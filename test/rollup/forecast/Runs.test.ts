@@ -8,8 +8,10 @@ import { usualSetting } from "../../../bench/market/usual.ts"
 import { forecast, leastGas } from "../../../src/domain/source/Sizing.ts"
 import { provers, run, trial } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
+import { withChangedRules } from "../../../src/rollup/config/MarketTerms.ts"
 import { explainNoSizes } from "../../../src/rollup/config/SizingReview.ts"
 import { sizesOf } from "../../../src/rollup/config/Workload.ts"
+import { leadWarnings } from "../../../src/rollup/deploy/MarketSummary.ts"
 import { reviewRuns } from "../../../src/rollup/forecast/Runs.ts"
 
 const settingOf = (chain, speed = {}) => configured(usualSetting(1), true, { ...sampleSpeed, ...speed }, chain)
@@ -87,6 +89,41 @@ describe("the forecast of led runs", () => {
     const warningsAt = (seconds) => reviewRuns({ ...terms, market: { ...terms.market, leaderProofTime: Duration.seconds(seconds) } }, workload).warnings
     expect([warningsAt(50), warningsAt(161)]).toEqual([[expect.stringContaining(`write "161 seconds"`)], []])
   })
+
+  it("names a lead, and no `leaderProofTime` above the lead, if a batch's proof takes most of it", () => {
+    const { rollup: { parameters }, terms, workload } = marketOf(settingOf(sampleChain))
+    const warningsAt = (minutes, change = {}, leadTime = 21 * 60) => {
+      const file = withChangedRules({ ...terms, parameters, market: { ...terms.market, ...change } }, { leadTime })
+      const speed = { ...workload.speed, fixedTime: 60_000 * minutes }
+      return [...reviewRuns(file, { ...workload, speed }).warnings, ...leadWarnings(file, speed.encodeTime)].join()
+    }
+    expect(warningsAt(15)).toContain(`write "1200 seconds"`)
+    expect(warningsAt(15, { leaderProofTime: Duration.seconds(1_200) })).toBe("")
+    expect(warningsAt(20)).toMatch(/^a batch's proof takes 1254 s.*raise the lead time .*`market.patience`.* to 22 min$/)
+    expect(warningsAt(20, { leaderProofTime: undefined }, 22 * 60)).toBe("")
+  })
+
+  it.each([[sampleChain, "10 minutes"], [sampleChain, "20 minutes"], [quiet, "15 minutes"]])(
+    "warns if an absent leader misses a short target, and both named targets hold beside absent leaders: %#",
+    async (chain, settleWithin) => {
+      const warningsOf = (setting) => {
+        const { rollup: { parameters }, terms, workload } = marketOf(setting)
+        return reviewRuns({ ...terms, parameters }, workload).warnings
+      }
+      const waitIn = async (setting) => {
+        const surroundings = { hours: 2, baseFee: 1, machines: thrifty, others: [dead(setting, 1)] }
+        return (await Effect.runPromise(seatIn(setting, surroundings))).honest.longestWait
+      }
+      const short = settingOf({ ...chain, settleWithin })
+      const [, anew, deployed] = /--settle-within "(.+?)".*`settleWithin` to "(.+?)"/.exec(warningsOf(short).join())
+      const raised = { ...short, terms: { ...short.terms, settleWithin: Duration.fromInputUnsafe(deployed) } }
+      const again = settingOf({ ...chain, settleWithin: anew })
+      expect([warningsOf(again), warningsOf(raised)]).toEqual([[], []])
+      expect(await waitIn(short)).toBeGreaterThan(60 * parseInt(settleWithin))
+      expect(await waitIn(raised)).toBeLessThan(60 * parseInt(deployed))
+      expect(await waitIn(again)).toBeLessThan(60 * parseInt(anew))
+    }
+  )
 
   it("names the shortest target that a stated patience allows", () => {
     const { workload } = marketOf(settingOf(quiet))

@@ -11,7 +11,7 @@ const withoutIdle = (ledRuns) => {
   return marketOf({ ...setting, terms: { ...setting.terms, market: Struct.omit(setting.terms.market, ["signalIdle"]) } }).terms
 }
 const [led, open] = [true, false].map(withoutIdle)
-const warningOf = ({ parameters }, seconds) => [...idleWarnings(parameters, 1_000 * seconds)].join()
+const warningOf = (terms, seconds) => [...idleWarnings(terms, 1_000 * seconds)].join()
 
 it("a file without signalIdle keeps its contracts, and the open race needs none", () => {
   expect(led.parameters.market).toMatchObject({ leadTime: 24 * 60, signalIdle: 28 * 60 })
@@ -29,6 +29,8 @@ it("a very slow proof gets a warning, and no value that would stop honest votes"
   const proposed = proposeIdle(led.parameters, 600_000)
   expect(Duration.toMinutes(proposed)).toBe(90)
   expect(warningOf(withIdle(led, proposed), 600)).toContain("make the final proof faster")
+  const patient = { ...led, market: { ...led.market, patience: Duration.minutes(16) } }
+  expect(warningOf(withIdle(patient, proposed), 600)).toContain("lower the lead time (1.5 times `market.patience`")
 })
 
 const upgradeWarningOf = (terms, seconds = 60) => Array.from(heldRunRisks(terms, 1_000 * seconds), ({ cure }) => cure).join()
