@@ -4,9 +4,10 @@
 import { execFile } from "node:child_process"
 import { join } from "node:path"
 import { promisify } from "node:util"
-import { afterAll, beforeAll, expect, it } from "vitest"
+import { afterAll, beforeAll, describe, expect, it } from "vitest"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { startChromium } from "../../support/Chromium.ts"
+import { blocksIn, pages, textOf } from "./pages.ts"
 
 const site = join(packageRoot, "site")
 
@@ -58,4 +59,36 @@ it.each(["prover/hosts", "rollup/ceremony", "reference/conditions"])("a phone sh
     return all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.textContent.slice(0, 80))
   })
   expect(tooWide).toEqual([])
+})
+
+describe("in a window of 1,280 pixels", () => {
+  beforeAll(() => page.setViewportSize({ width: 1_280, height: 800 }))
+
+  /** Longer lines wrap. */
+  const mostColumns = 136
+  const guides = pages.filter((name) => /^docs\/(start|prover|rollup)\//.test(name) && blocksIn(textOf(name)).length > 0)
+
+  it.each(guides)("%s shows its samples whole, and keeps its prose narrow", async (name) => {
+    await page.goto(`${origin}/${name.replace(/md$/, "html")}`)
+    const cutOff = await page.locator("html, pre").evaluateAll((all) => {
+      return all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.textContent.slice(0, 80))
+    })
+    const wrapped = await page.locator(".language-text .line").evaluateAll((lines) => {
+      const rowsOf = (line) => line.getBoundingClientRect().height / parseFloat(getComputedStyle(line).lineHeight)
+      return lines.filter((line) => rowsOf(line) > 1.5).map((line) => line.textContent)
+    })
+    const widths = await page.locator(".vp-doc p").evaluateAll((all) => all.map((each) => each.clientWidth))
+    expect([...cutOff, ...wrapped.filter((line) => line.length <= mostColumns)]).toEqual([])
+    expect(Math.max(...widths)).toBeLessThan(700)
+  })
+
+  it("the sidebar has the groups of the index, and leads to every page of the manual", async () => {
+    await page.goto(`${origin}/docs/index.html`)
+    const headings = Array.from(textOf("docs/README.md").matchAll(/^## (.*)/gm), ([, heading]) => heading)
+    const groups = await page.locator(".VPSidebarItem.level-0.collapsible > .item .text").allTextContents()
+    expect(groups).toEqual([...headings, "The library's exports"])
+    const links = await page.locator(".VPSidebar a").evaluateAll((all) => all.map((link) => link.getAttribute("href")))
+    const addressOf = (name) => `/${name.replace("README.md", "").replace(/md$/, "html")}`
+    expect(pages.filter((name) => /^docs\/.*\//.test(name) && !links.includes(addressOf(name)))).toEqual([])
+  })
 })
