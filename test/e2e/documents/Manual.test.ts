@@ -90,3 +90,17 @@ it("every source file that a page in docs names exists", () => { // Most paths b
   )
   expect(missing).toEqual([])
 })
+
+it("the architecture's table of changes names files that exist, and what they declare", () => {
+  const section = textOf("docs/contributor/architecture.md").split(/^## /m).find((each) => each.startsWith("To change"))
+  const cells = section.split("\n").filter((line) => line.startsWith("|")).slice(2).map((row) => row.split("|")[2])
+  const pathOf = (name) => name.startsWith("contracts/") ? name : `src/${name}`
+  const pathsIn = (cell) => Array.from(cell.matchAll(/`([\w/.]*\/[\w.]*)`/g), ([, name]) => pathOf(name))
+  expect(cells.length).toBeGreaterThanOrEqual(20)
+  expect(cells.filter((cell) => pathsIn(cell).length === 0 || !pathsIn(cell).every(exists))).toEqual([])
+
+  const places = [...section.matchAll(/`(\w+)`(?= (?:and `\w+` )?in `([^`]+)`)/g)]
+  const declares = (file, name) => new RegExp(`(function|const|class) ${name}\\b|^ +${name}: `, "m").test(textOf(file))
+  expect(places.length).toBeGreaterThan(cells.length)
+  expect(places.filter(([, name, file]) => !declares(pathOf(file), name)).map(([name]) => name)).toEqual([])
+})
