@@ -43,7 +43,7 @@ export const progressText = (summary: Summary): string => {
 const stageTexts = { unbatched: "a batch", batched: "a checkpoint", checkpointed: "the provers" }
 
 const waitFigure = ({ progress: { isWaitExact, oldest, plannedWait, wait } }: Summary): Figure => {
-  const figure = { name: "latency", alarm: "SettlementOverdue" }
+  const figure = { name: "settlement latency", alarm: "SettlementOverdue" }
   const planned = `the target is ${spanText(plannedWait)}`
   if (wait === null) return { ...figure, value: unknown, note: `no server tells whether blocks wait; ${planned}` }
   if (oldest === null) return { ...figure, value: "none", note: `all final blocks are settled; ${planned}` }

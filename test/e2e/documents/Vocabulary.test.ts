@@ -12,7 +12,7 @@ const retired = {
   "voting period": /\b(an|in|next) epoch\b|\bepochs\b/i,
   "redundant proof": /\bsecond proofs?\b(?! system)|\bredundancy turn/i,
   "final proof": /\bproofs? (of .+ )?for L1\b(?!'s)/i,
-  "settlement latency": /\busers wait, (median|longest)|\bhow long users wait|\blatency target/i,
+  "settlement latency": /\busers wait, (median|longest)|\bhow long users wait/i,
   "priority fee": /\b(a|for|first|gas) tips?\b/i,
   "last settled block": /\b(the|same) tip\b/i,
   "mock": /\bstand-ins?\b/i
