@@ -83,6 +83,7 @@ describe("lignum status", () => {
       "          ✗ gpu  prover, gone since 1970-01-01 00:00:00 UTC"
     ])
     assert.match(withHosts(holder, host("two", ["control"], [], { goneSince: 0 })), /^▲ running, without a spare control host/)
+    assert.match(withHosts(holder, host("two", ["control"], [], { goneSince: 0 })), /^.*\ngone +The host two is gone\.[^]*Start/)
     assert.match(withHosts(holder, host("two", ["control"], [], { lacks: ["L1"] })), /! two  control: spare; cannot use L1$/)
     assert.match(withHosts(), /^▲ waiting for the database/)
   })

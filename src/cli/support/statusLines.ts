@@ -9,7 +9,7 @@ import { chainLine, childMark, provingLine } from "../../prover/api/TerminalPart
 import { heightText, kindText, unitFor } from "../../domain/BatchWords.ts"
 import { owedLines } from "../../domain/settling/Claiming.ts"
 import { ether, shortAmount } from "../../domain/Ether.ts"
-import { asFarAsKnown, hostText, lacksDatabase, lacksL1, lacksLedger, lacksText, profitCaveats, verdictOf } from "../../prover/api/Verdict.ts"
+import { asFarAsKnown, goneHostsOf, hostText, lacksDatabase, lacksL1, lacksLedger, lacksText, profitCaveats, verdictOf } from "../../prover/api/Verdict.ts"
 import { type Profit, totalGas } from "../../domain/outbox/Profit.ts"
 import { leadingLines } from "./leadingLines.ts"
 import { moment } from "./output.ts"
@@ -30,6 +30,11 @@ const verdictLine = ({ chain, node }: NodeState, now: number): string => {
   const { level, text } = verdictOf(node, chain !== null)
   return `${marked[level](text)}  ${bold(`prover ${node.account}`)}  ${dim(`up for ${duration(now - node.startedAt)}`)}`
 }
+
+const missedHostLines = ({ node }: NodeState): ReadonlyArray<string> =>
+  goneHostsOf(node)
+    .filter(({ isMissed }) => isMissed)
+    .flatMap(({ cure, name }) => section("gone", [`${yellow(`The host ${name} is gone.`)} ${cure}`]))
 
 const chainLines = ({ chain, forest }: NodeState, columns: number): ReadonlyArray<string> => {
   if (chain === null) return section("chain", unknown)
@@ -133,5 +138,6 @@ export const statusLines = (reported: NodeState, now: number, columns: number): 
     ...section("roles", [roles.map(childMark).join("  ")])
   ]
   // Alarms are not cut, because they end with the command to run. Nor are hosts, whose last role is often the settler.
-  return [fit(verdictLine(state, now)), ...alarmLines(state.node.alarms), "", ...details.map(fit), ...hostLines(state)]
+  const problems = [...alarmLines(state.node.alarms), ...missedHostLines(state)]
+  return [fit(verdictLine(state, now)), ...problems, "", ...details.map(fit), ...hostLines(state)]
 }

@@ -36,6 +36,11 @@ export const paintCluster = (cluster: ClusterPicture, news: ClusterNews): Cluste
 
 export const settlerHost = ({ holders }: ClusterPicture): string | undefined => holders.get("settler")
 
+/** Whether all control hosts are killed. Then nothing plans or settles, and nothing reports the state. */
+export const lacksControl = ({ killed, processes }: ClusterPicture): boolean => {
+  return processes.length > 0 && processes.slice(0, controlHosts).every(({ name }) => killed.has(name))
+}
+
 /** The sentence that tells the news, if it is worth one. */
 export const clusterSentence = (before: ClusterPicture, news: ClusterNews): string | undefined => {
   const former = settlerHost(before)
@@ -49,11 +54,12 @@ export const clusterSentence = (before: ClusterPicture, news: ClusterNews): stri
 
 /** @param proving the names of the hosts that make a proof now */
 export const clusterLines = (
-  { holders, killed, processes }: ClusterPicture,
+  cluster: ClusterPicture,
   proving: ReadonlyArray<string>,
   columns: number
 ): ReadonlyArray<string> => {
-  const hasControl = processes.slice(0, controlHosts).some(({ name }) => !killed.has(name))
+  const { holders, killed, processes } = cluster
+  const hasControl = !lacksControl(cluster)
   return processes.flatMap(({ name, restarts, state }, index) => {
     const roles = [...holders].filter(([, host]) => host === name).map(([role]) => role).toSorted()
     if (killed.has(name)) {

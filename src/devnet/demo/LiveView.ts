@@ -12,7 +12,7 @@ import { plainText, withPlainTexts } from "../../platform/errors/PlainText.ts"
 import { bold, dim, green, red, section, wrap } from "../../platform/monitor/Terminal.ts"
 import type { WorkSection } from "../../prover/api/NodeState.ts"
 import { bar, clock } from "../../prover/api/TerminalParts.ts"
-import { clusterLines } from "./Cluster.ts"
+import { clusterLines, lacksControl } from "./Cluster.ts"
 import { multiplierText, type Sentence } from "./Narration.ts"
 import { liveState, nameOf, type OperatorPicture, type Picture, transferWay } from "./Picture.ts"
 import { blockMarks, inColourOf, treeLines, type TreeSize } from "./TreeLines.ts"
@@ -46,6 +46,7 @@ const taskOf = ({ block, kind }: typeof WorkSection.Type["running"][number], set
 const activityOf = (operator: OperatorPicture, { settled }: Picture): string => {
   const width = 37
   if (operator.isStopped) return red("stopped".padEnd(width))
+  if (operator.cluster && lacksControl(operator.cluster)) return red("has no control host".padEnd(width))
   const state = liveState(operator)
   if (!state?.work) return dim("starts".padEnd(width))
   const [proof] = state.work.running

@@ -10,7 +10,7 @@ import type { NodeState, StateChange } from "../../prover/api/NodeState.ts"
 import type { PaymentBlock } from "../payments/PaymentBlock.ts"
 import type { Transfer } from "../payments/Transfer.ts"
 import type { SettledUpdate } from "../Report.ts"
-import { type ClusterNews, type ClusterPicture, emptyCluster, paintCluster } from "./Cluster.ts"
+import { type ClusterNews, type ClusterPicture, emptyCluster, lacksControl, paintCluster } from "./Cluster.ts"
 import { heaviestAmong, proofsWithin, type Range, type SeenProof, type SeenProofs, withProofs } from "./Proofs.ts"
 
 /** The title and the explanation of a tour's act. */
@@ -205,6 +205,12 @@ const afterStop = (picture: Picture, account: Address): Picture => {
   }
 }
 
+const afterHosts = (picture: Picture, account: Address, news: ClusterNews): Picture => {
+  const cluster = paintCluster(clusterOf(picture, account), news)
+  const stoppedRun = operatorOf(picture, account)?.state?.node.startedAt
+  return withOperator(picture, account, lacksControl(cluster) ? { cluster, stoppedRun } : { cluster })
+}
+
 export const paint = (picture: Picture, news: News): Picture => {
   switch (news._tag) {
     case "Block":
@@ -224,7 +230,7 @@ export const paint = (picture: Picture, news: News): Picture => {
     case "Node":
       return afterNode(picture, news.account, news.change)
     case "Hosts":
-      return withOperator(picture, news.account, { cluster: paintCluster(clusterOf(picture, news.account), news.change) })
+      return afterHosts(picture, news.account, news.change)
     case "Switched":
       return news.isStopped ? afterStop(picture, news.account) : withOperator(picture, news.account, { isStopped: false })
     case "Sent":

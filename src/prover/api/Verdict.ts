@@ -9,6 +9,11 @@ type Node = NodeState["node"]
 type Settling = Pick<NonNullable<NodeState["settling"]>, "isPhaseUnknown" | "phase">
 type Earnings = NonNullable<NodeState["earnings"]>
 
+const lacksSpare = ({ hosts = [] }: Pick<Node, "hosts">): boolean => {
+  const control = hosts.filter(({ kinds }) => kinds.includes("control"))
+  return control.length > 1 && control.filter(({ goneSince }) => goneSince === null).length < 2
+}
+
 /** @param knowsChain whether the node has read L1 and has begun to plan */
 export const verdictOf = ({ alarms, roles, ...cluster }: Pick<Node, "alarms" | "hosts" | "roles">, knowsChain: boolean): Verdict => {
   const blocking = alarms.filter(isBlocking).length
@@ -19,9 +24,32 @@ export const verdictOf = ({ alarms, roles, ...cluster }: Pick<Node, "alarms" | "
   const failed = down.filter(({ lastFailure }) => lastFailure !== null).map(({ name }) => name)
   if (failed.length > 0) return { level: "warning", text: `restarting ${failed.join(", ")}` }
   if (down.length > 0 || !knowsChain) return { level: "starting", text: "starting" }
-  const control = (cluster.hosts ?? []).filter(({ kinds }) => kinds.includes("control"))
-  const lacksSpare = control.length > 1 && control.filter(({ goneSince }) => goneSince === null).length < 2
-  return lacksSpare ? { level: "warning", text: "running, without a spare control host" } : { level: "well", text: "all is well" }
+  if (lacksSpare(cluster)) return { level: "warning", text: "running, without a spare control host" }
+  return { level: "well", text: "all is well" }
+}
+
+/** A host that has stopped, and what its operator should do. */
+export interface GoneHost {
+  readonly name: string
+  readonly since: number
+  /** Whether the cluster misses the host, because the next failure would stop it. */
+  readonly isMissed: boolean
+  readonly cure: string
+}
+
+const restartCure = "The node stops if its last control host fails. Start this host again, or another one with " +
+  "`lignum node --role control`: see docs/prover/troubleshooting.md#a-host-is-down."
+
+const replacedCure = "Other hosts do its work. Start it again, unless you have retired it. " +
+  "It leaves this list after a day."
+
+/** They stand below the verdict, which does not name them. */
+export const goneHostsOf = (cluster: Pick<Node, "hosts">): ReadonlyArray<GoneHost> => {
+  const isMissed = lacksSpare(cluster)
+  const cure = isMissed ? restartCure : replacedCure
+  return (cluster.hosts ?? []).flatMap(({ goneSince: since, name }) => {
+    return since === null ? [] : [{ name, since, isMissed, cure }]
+  })
 }
 
 /** What a host of a cluster is for, and which roles it runs. */

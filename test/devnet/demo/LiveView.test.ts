@@ -38,6 +38,10 @@ describe("ND-5: the live view of a devnet", () => {
     const killed = [...begun, power("host-1", true)]
     expect(viewOf(killed)).toContain("✗ host-1  killed; another host takes its roles")
     expect(viewOf([...killed, power("host-2", true)])).toContain("no control host is left")
+    const busy = [...killed, proving(first, 25)]
+    expect(viewOf(busy)).toMatch(/prover-1 +proves block 25/)
+    expect(viewOf([...busy, power("host-2", true)])).toMatch(/prover-1 +has no control host/)
+    expect(viewOf([...busy, power("host-2", true), power("host-2", false)])).toMatch(/prover-1 +starts/)
     const back = [...killed, role("settler", "host-2"), power("host-1", false)]
     expect(viewOf(back)).toMatch(/● host-2 +idle +settler\n/)
     expect(play(...back).told.slice(-3)).toEqual([

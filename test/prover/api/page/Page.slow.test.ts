@@ -120,6 +120,41 @@ describe("the page", () => {
     assert.match(await page.title(), /^\(!\)/)
   })
 
+  it.each([desktop, phone])("names a dead host and the cure on the first screen, at $width pixels", async (viewport) => {
+    const model = grown()
+    const host = (name, goneSince = null) => ({ name, version: "0.9.0", kinds: ["control"], roles: [], goneSince })
+    const withHosts = (...hosts) => model.apply([{ event: "node", data: { ...model.state.node, hosts } }])
+    withHosts(host("host-1"), host("host-2", Date.now()))
+    const { page, server } = await open(model, { viewport })
+    const card = page.locator(".alarms li")
+    assert.strictEqual(await page.getByRole("status").innerText(), "Running, without a spare control host")
+    assert.match(await card.innerText(), /^The host host-2 has been gone since \d[^]*Start this host again/)
+    const { height, y } = await card.boundingBox()
+    assert.isBelow(y + height, viewport.height)
+    assert.deepStrictEqual([await overflowing(page), await violationsOn(page)], [[], []])
+
+    server.send(withHosts(host("host-1"), host("host-2", Date.now()), host("host-3")))
+    await page.getByText("All is well").waitFor()
+    assert.match(await card.innerText(), /host-2[^]*unless you have retired it/)
+    server.send(withHosts(host("host-1"), host("host-2")))
+    await card.waitFor({ state: "detached" })
+  })
+
+  it("leads with the profit alone, and says why it can exceed the earnings", async () => {
+    const model = grown()
+    model.apply([{ event: "earnings", data: { ...model.state.earnings!, earned: "1000", refunded: "500" } }])
+    const { page } = await open(model)
+    const headlines = await page.locator(".figure").allInnerTexts()
+    expect(headlines.filter((text) => /after gas|earned/.test(text))).toEqual([expect.stringContaining("after gas")])
+    assert.include(await panel(page, "Profit").innerText(), "Earned, and gas refunds")
+    assert.match(await panel(page, "Earnings").innerText(), /Earned in all\s.*, without gas refunds/)
+  })
+
+  it("explains the roots below the blocks", async () => {
+    const { page } = await open(grown())
+    assert.include(await page.locator(".legend").innerText(), "roots: an update")
+  })
+
   it("puts what blocks the node before a warning, in another colour, and shows commands as code", async () => {
     const model = grown()
     withoutLedger(model)

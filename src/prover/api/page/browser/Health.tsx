@@ -1,13 +1,15 @@
 /**
- * The top of the page: how the node is, how far the rollup has come, and the alarms.
+ * The top of the page: how the node is, how far the rollup has come, the alarms, and the hosts that are gone.
  */
 import { computed } from "@preact/signals"
+import type { VNode } from "preact"
 import { heightText } from "../../../../domain/BatchWords.ts"
 import type { Verdict } from "../../../../platform/monitor/Health.ts"
-import { lacksL1, lacksLedger, verdictOf } from "../../Verdict.ts"
+import { goneHostsOf, lacksL1, lacksLedger, verdictOf } from "../../Verdict.ts"
 import { chain, goneSince, node, type State, unit } from "./Connection.ts"
 import { clockTime } from "../../../../platform/monitor/browser/Format.ts"
 import { AlarmList, Headline } from "../../../../platform/monitor/browser/Parts.tsx"
+import { Prose } from "../../../../platform/monitor/browser/Prose.tsx"
 
 export const verdict = computed((): Verdict => {
   if (goneSince.value !== null)
@@ -33,10 +35,26 @@ const progressOf = (now: State["node"], { head, provenTo, settledHeight, tip }: 
   ].join(" ")
 }
 
+const GoneHosts = ({ now }: { readonly now: State["node"] }): VNode => (
+  <ul class="alarms">
+    {goneHostsOf(now).map(({ cure, isMissed, name, since }) => (
+      <li key={name} class={isMissed ? "warning" : "spared"}>
+        <strong>
+          <Prose text={`The host \`${name}\` has been gone since ${clockTime(since)}`} />
+        </strong>
+        <p>
+          <Prose text={cure} />
+        </p>
+      </li>
+    ))}
+  </ul>
+)
+
 export const Health = () => (
   <>
     <Headline {...verdict.value} />
     {node.value && chain.value && <p class="summary">{progressOf(node.value, chain.value)}</p>}
     <AlarmList alarms={node.value?.alarms ?? []} blocking="Blocks the node" />
+    {node.value && <GoneHosts now={node.value} />}
   </>
 )

@@ -27,7 +27,14 @@ const marks = [
     </>
   ],
   ["settled on L1", <rect x="2" y="7" width="16" height="7" class="full wood" />],
-  ["checkpoint", <path d="M10 5l6 6-6 6-6-6z" class="full" />]
+  ["checkpoint", <path d="M10 5l6 6-6 6-6-6z" class="full" />],
+  [
+    "roots: an update, and its submitter",
+    <>
+      <path d="M3 1c0 6 7 5 7 11M17 1c0 6-7 5-7 11" />
+      <circle cx="10" cy="15" r="4" class="full" />
+    </>
+  ]
 ] as const
 
 export const Legend = () => (

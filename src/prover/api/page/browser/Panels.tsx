@@ -89,10 +89,10 @@ export const SettlingPanel = () => {
             </dd>
           </>
         )}
-        <dt>Redundancy</dt>
+        <dt>Redundant proof</dt>
         <dd>
-          {now.redundancy?.activity ?? (isKnown ? "not this node's turn" : "not known")}
-          {now.redundancy?.endsAt && <Timer label="the turn ends in" until={now.redundancy.endsAt} />}
+          {now.redundancy?.activity ?? (isKnown ? "none is due from this node" : "not known")}
+          {now.redundancy?.endsAt && <Timer label="its deadline is in" until={now.redundancy.endsAt} />}
         </dd>
       </dl>
     </Panel>
@@ -117,9 +117,6 @@ export const EarningsPanel = () => {
   const parts = [["Expected", now.expected], ["Claimable", now.claimable], ["Claimed", now.claimed]] as const
   return (
     <Panel title="Earnings">
-      <p class="figure">
-        <Ether wei={now.earned ?? now.credited} /> <span class="unit">earned in all{now.snapshotAt === undefined ? "" : ", at least"}</span>
-      </p>
       {lacksL1(node.value!) && <p class="note">As of L1 block {now.audit.l1Block}, the last that the node read.</p>}
       {BigInt(now.owed ?? 0) > 0n && (
         <p class="note">
@@ -142,8 +139,12 @@ export const EarningsPanel = () => {
         <dd>
           <Prose text={now.claiming} />
         </dd>
-        <dt>Gas balance</dt>
-        <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} />}</dd>
+        <dt>Earned in all</dt>
+        <dd>
+          {now.snapshotAt !== undefined && "at least "}
+          <Ether wei={now.earned ?? now.credited} />
+          {now.refunded !== undefined && ", without gas refunds"}
+        </dd>
         {now.refunded !== undefined && (
           <>
             <dt>Gas refunds</dt>
@@ -152,6 +153,8 @@ export const EarningsPanel = () => {
             </dd>
           </>
         )}
+        <dt>Gas balance</dt>
+        <dd>{now.balance === null ? "not known yet" : <Ether wei={now.balance} />}</dd>
         {now.settlementFund !== undefined && (
           <>
             <dt>Settlement fund</dt>
@@ -192,7 +195,7 @@ export const PricePanel = () => {
         <dt>Backlog</dt>
         <dd>{short(now.unproven)} prover gas is not settled</dd>
         <dt>Price votes</dt>
-        <dd>{now.signal === 1 ? "provers have not raised the price" : `price votes on L1 multiply the price by ${now.signal.toPrecision(3)}`}</dd>
+        <dd>{now.signal === 1 ? "provers have not raised the price" : `they multiply the price by ${now.signal.toPrecision(3)}`}</dd>
         {now.flagging !== null && (
           <>
             <dt>Own vote</dt>

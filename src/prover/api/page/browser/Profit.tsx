@@ -35,7 +35,7 @@ const Sums = ({ profit }: { readonly profit: Profit }): VNode => {
         <span class="unit">after gas{profit.proofs !== undefined && " and proofs"}</span>
       </p>
       <dl class="sums">
-        <dt>Credited</dt>
+        <dt>{earnings.value?.refunded === undefined ? "Credited" : "Earned, and gas refunds"}</dt>
         <dd>
           <Ether wei={profit.credited} beside={beside} />
         </dd>
