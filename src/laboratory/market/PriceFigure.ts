@@ -29,11 +29,17 @@ const priceRules: ReadonlyArray<PriceRule> = [
   { label: "late price votes", flags: true, hasMarket: true }
 ]
 
-const under = (setting: Setting, { baseline, hasMarket = false }: PriceRule): Setting => ({
-  ...setting,
-  baseline,
-  terms: hasMarket ? withRules(setting.terms, {}) : withoutMarket(setting.terms)
-})
+/** An existing L2's users do not see the price, so each rule that follows demand would run away. */
+const withPayingUsers = (setting: Setting): Setting => {
+  if (setting.hasSource !== true) return setting
+  const terms = { ...setting.terms, price: { ...setting.terms.price, demand: true } }
+  return { ...setting, terms, hasSource: false, source: undefined }
+}
+
+const under = (setting: Setting, { baseline, hasMarket = false }: PriceRule): Setting => {
+  const { terms, ...rest } = withPayingUsers(setting)
+  return { ...rest, baseline, terms: hasMarket ? withRules(terms, {}) : withoutMarket(terms) }
+}
 
 const lineFor = ({ isDashed = false, label }: PriceRule, values: Line["values"]): Line => ({ label, isDashed, values })
 
@@ -115,7 +121,8 @@ export const priceFigure = Effect.fnUntraced(function*(setting: Setting): Effect
   return {
     title: "The price after a shock",
     caption: "Before the cost rises, a pot at the floor is twice the cost of proving. Gas is almost free, and " +
-      "demand falls with the square root of the price. Three provers skip blocks that do not pay; with late votes, " +
+      "demand falls with the square root of the price, even for an existing L2. " +
+      "Three provers skip blocks that do not pay; with late votes, " +
       "they hold their updates back instead. Governance changes a constant by 1.5 times a month. " +
       "A prover that strikes always votes, and holds its updates back until its vote counts.",
     charts: [

@@ -168,7 +168,9 @@ const tipText = ({ tips }: Answer): string =>
 
 export const assumedRows = (answer: Answer): Rows => {
   const { cases, etherPrice, gasSource, provingCost, provingTime, seconds, seed, seesPending, system } = answer
-  const provers = listOf(cases[0]!.provers.map(({ count, player }) => `${count} ${player}`))
+  const byPlayer = Map.groupBy(cases[0]!.provers, ({ player }) => player)
+  const countOf = (groups: ReadonlyArray<{ count: number }>) => groups.reduce((sum, { count }) => sum + count, 0)
+  const provers = listOf([...byPlayer].map(([player, groups]) => `${countOf(groups)} ${player}`))
   const postingGas = forkGas[answer.fork].posting
   const [checkpoint, payment] = [postingGas.checkpoint, postingGas.payment].map((gas) => threeDigits(Number(gas)))
   const sending = answer.hasRelay ? "send through a relay" : `${seesPending ? "see" : "do not see"} pending updates`
