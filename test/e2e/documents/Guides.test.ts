@@ -15,7 +15,7 @@ const followed = {
   "docs/prover/maintenance.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
-  "docs/rollup/simulate.md": "test/e2e/examples/Guides.heavy.test.ts",
+  "docs/rollup/simulate.md": "test/e2e/documents/Simulations.slow.test.ts",
   "docs/rollup/testnet.md": "test/e2e/testnet/Page.long.test.ts",
   "docs/rollup/your-own-rollup.md": "test/e2e/package.heavy.test.ts",
   "examples/bls12-381/README.md": "test/e2e/examples/Bls.heavy.test.ts",
@@ -30,11 +30,15 @@ const followed = {
 
 const [tarball, lean] = ["lignum", "lignum-lean"].map((name) => `./${name}-${manifest.version}.tgz`)
 
+const { effect, vitest } = manifest.devDependencies
+const testTools = [`effect@${effect}`, `@effect/vitest@${effect}`, `vitest@${vitest}`]
+
 /** The commands of the other guides, by what runs them. */
 const listed = {
   "README.md": {
     "run by .ci/run": ["npm ci && npm test"],
-    "run by test/e2e/examples/Guides.heavy.test.ts": ["npm ci && npm start"]
+    "run by test/e2e/examples/Guides.heavy.test.ts": ["npm ci && npm start"],
+    "run by test/e2e/install/library.heavy.test.ts": [`npm install ${lean} ${testTools.join(" ")}`, "npx vitest run"]
   },
   "docs/start/install.md": {
     "run by test/e2e/install/npm.heavy.test.ts": [

@@ -1,93 +1,116 @@
 // @module-tag realtime
 /**
- * The manual's samples of printed output are what the commands print for the sample chain, which
- * `docs/rollup/costs.md` defines. After a failure, copy the new lines into the page, and correct the prose around them.
+ * The guides show the values that the sample chain really gets. After a failure, copy the new values into the page,
+ * and correct the prose around them.
  */
-import { expect, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { once } from "node:events"
-import { writeFileSync } from "node:fs"
-import { createServer } from "node:http"
-import { text } from "node:stream/consumers"
-import { toHex } from "viem"
-import { writeStandIn } from "../../../bench/rig/StandIn.ts"
-import measured from "../../../examples/sp1/programs/evm/schedule-amsterdam.json" with { type: "json" }
-import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
+import { beforeAll, describe, expect, it } from "@effect/vitest"
+import { Effect, Struct } from "effect"
+import { matchesGlob } from "node:path"
+import example from "../../../examples/sample-chain/rollup.json" with { type: "json" }
 import { evmWitnessCap } from "../../../src/domain/source/BatchCap.ts"
-import { lignum, lignumHere, loggedBy } from "../../cli/lignum.ts"
-import { addSchedule } from "../evm/signedBatches.ts"
-import { temporaryFolder } from "../examples/guideShell.ts"
-import { freePort } from "../guides/lifecycle/Machines.ts"
-import { blocksIn, textOf } from "./pages.ts"
+import { hasGo } from "../../support/go.ts"
+import { amountsIn, expectAmounts, expectPhrases, expectSamples, roundsTo } from "./figures.ts"
+import { pages, textOf } from "./pages.ts"
+import { followGuides } from "./sampleChain.ts"
 
-/** anvil has no Amsterdam, so this MOCK in front of it adds that fork's header field. It also keeps the fees steady. */
-const amsterdamBefore = (anvil) =>
-  createServer(async (request, response) => {
-    const body = await text(request)
-    const reply = await (await fetch(anvil, { method: "POST", body, headers: { "content-type": "application/json" } })).json()
-    if (reply.result?.baseFeePerGas) Object.assign(reply.result, { baseFeePerGas: toHex(1e9), blockAccessListHash: reply.result.hash })
-    if (body.includes("eth_maxPriorityFeePerGas")) reply.result = toHex(1e8)
-    response.setHeader("content-type", "application/json").end(JSON.stringify(reply))
+/** The second column of a printed line. */
+const valueOf = (output, name) => new RegExp(`^ *${name}  +(.+?)(  |$)`, "m").exec(output)[1]
+
+const etherOf = (output, name) => parseFloat(valueOf(output, name))
+
+/** The minutes of a line like `up to 1 h 22 min`. */
+const minutesOf = (output, name) => {
+  const [, hours = 0, minutes] = /(?:(\d+) h )?(\d+) min/.exec(valueOf(output, name))
+  return 60 * hours + Number(minutes)
+}
+
+/** The cells of a table's row, after the first. */
+const rowOf = (page, start) => {
+  const row = textOf(page).split("\n").find((line) => line.startsWith(`| ${start}`))
+  return row.split("|").slice(2, -1).map((cell) => cell.trim())
+}
+
+const expectRounded = (cells, values) => {
+  const matches = cells.map((cell, index) => roundsTo(values[index], cell.split(" ")[0]))
+  expect(matches, `${cells} should be ${values}`).toEqual(values.map(() => true))
+}
+
+describe.skipIf(!hasGo)("the sample chain", () => {
+  let printed, rollup, prover
+  beforeAll(async () => {
+    ;({ printed, prover, rollup } = await Effect.runPromise(Effect.scoped(followGuides)))
   })
 
-const run = async (...words) => {
-  const { code, stderr, stdout } = await lignumHere(words)
-  expect(code, stderr).toBe(0)
-  return stderr + stdout
-}
+  it("has the values of examples/sample-chain", () => {
+    const particular = ["$schema", "l1", "validators", "governor", "bootstrap", "source"]
+    expect(Struct.omit(example, particular)).toEqual(Struct.omit(rollup, particular))
+    expect(example.source.carryOverflow).toBe(rollup.source.carryOverflow)
+    expect(JSON.parse(textOf("examples/sample-chain/keys/manifest.json")).maxBlockGas).toBe(evmWitnessCap)
+  })
 
-/** Columns are as wide as the longest line of the whole output, so spaces do not count. */
-const linesOf = (output) => output.split("\n").map((line) => line.replaceAll(/\s+/g, " ").trim())
+  it("prints the guides' samples", () => {
+    expectSamples("docs/rollup/costs.md", printed.configure)
+    expectSamples("docs/rollup/costly-blocks.md", printed.configure)
+    expectSamples("docs/prover/money.md", printed.price)
+    expectSamples("docs/rollup/terms.md", printed.terms)
+  })
 
-const expectSamples = (page, output) => {
-  const samples = blocksIn(textOf(page)).filter(({ language }) => language === "text").flatMap((block) => linesOf(block.text))
-  const printed = new Set([...linesOf(output), "…"])
-  expect(samples).not.toEqual([])
-  expect.soft(samples.filter((line) => !printed.has(line)), `${page} is outdated. The commands print:\n${output}`).toEqual([])
-}
+  it("gives a prover the bond and the limits that its guides state", () => {
+    const { bond } = rollup.parameters
+    const { dailyBudget, grossDailyBudget } = prover.settling
+    const cautious = ["dailyBudget", "grossDailyBudget"].map((name) => valueOf(printed.cautious, `settling.${name}`))
+    expectPhrases("docs/prover/money.md", [
+      ...Object.entries(prover.settling).map(([name, value]) => `"${name}": "${value}"`),
+      `a bond of ${bond}`,
+      `budgets of ${cautious.join(" and ")}`,
+      `last to ${/keep up only to (\S+ gwei)/.exec(printed.oneProvider)[1]}`,
+      `within ${rollup.market.leaderProofTime}`,
+      `earns ${valueOf(printed.rivals, "earned")}, and so loses ${/a loss of (\S+ ETH)/.exec(printed.rivals)[1]}`
+    ])
+    const budgets = `spend ${grossDailyBudget} a day on gas, and ${dailyBudget}`
+    expectPhrases("docs/prover/join.md", [`--max-bond "${bond}"`, budgets])
+  })
 
-it.live("the manual shows what the commands print for the sample chain", () =>
-  Effect.gen(function*() {
-    const folder = yield* temporaryFolder
-    const anvil = yield* Anvil.start({ port: 0, chainId: 31_337 })
-    const proxy = yield* Effect.acquireRelease(Effect.sync(() => amsterdamBefore(anvil.url)), (server) => Effect.sync(() => server.close()))
-    yield* Effect.promise(() => once(proxy.listen(0, "127.0.0.1"), "listening"))
-    const l1 = `http://127.0.0.1:${proxy.address().port}`
-    const at = (name) => `${folder}/${name}`
-    const config = ["--config", at("rollup.json")]
-    const source = ["--source", `command:${process.execPath}\t${import.meta.dirname}/../../rollup/validator/chain.mjs\t${at("chain.json")}`]
-    const usage = Object.fromEntries(Object.keys(measured.surcharges).map((counter) => [counter, 0]))
-    const growTo = (final) => writeFileSync(at("chain.json"), JSON.stringify({ final, gas: 15e6, seconds: 2, usage }))
+  it("costs, and lets users wait, as the tables say", () => {
+    const chains = [printed.configure, printed.quiet, printed.patient]
+    const expectRow = (start, read, name) => {
+      expectRounded(rowOf("docs/rollup/costs.md", start), chains.map((chain) => read(chain, name)))
+    }
+    expectRow("prover fees", etherOf, "prover fees")
+    expectRow("L1 gas a day", etherOf, "L1 gas")
+    expectRow("a day in all, at 1 gwei", etherOf, "cost a day")
+    expectRow("a day in all, at 100 gwei", etherOf, "cost in a spike")
+    expectRow("[the worst day]", etherOf, "worst day")
+    expectRow("longest settlement latency", minutesOf, "settlement latency")
+    expectRow("the same with an absent leader", minutesOf, "absent leader")
 
-    writeStandIn(at("keys"), { merges: true, manifest: { maxBlocks: 128, maxHeaders: 256, maxBlockGas: evmWitnessCap, timeouts: { prove: "2 hours" } } })
-    addSchedule(at("keys"), measured)
-    growTo(300)
-    // anvil's first account. A fixed key fixes the contracts' addresses, and so the gas that `deploy` measures.
-    writeFileSync(at("l1.key"), "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80", { mode: 0o600 })
+    for (const [index, start] of ["15 million", "1 million", "the same"].entries()) {
+      const costs = ["cost a day", "cost in a spike"].map((name) => etherOf(chains[index], name))
+      expectRounded(rowOf("docs/start/faq.md", start), [minutesOf(chains[index], "settlement latency"), ...costs])
+    }
 
-    yield* Effect.promise(async () => {
-      const port = await freePort()
-      const url = `http://127.0.0.1:${port}`
-      writeFileSync(at("a.json"), (await lignumHere(["validator", "create", "--key-file", at("a.key"), "--url", url])).stdout)
-      const files = [at("a.json"), ...config, "--key-file", at("l1.key"), "--keys", at("keys")]
-      const answers = ["--price", "0.001 gwei", "--recommended", "--governor", `0x${"11".repeat(20)}`]
-      const forecast = await run("configure", ...files, ...source, "--l1", l1, ...answers)
-      expectSamples("docs/rollup/costs.md", forecast)
-      expectSamples("docs/rollup/costly-blocks.md", forecast)
+    const gasOf = (chain) => ["open race", "led runs"].map((rule) => parseFloat(valueOf(chain, rule)))
+    expectRounded(rowOf("docs/rollup/alternatives.md", "L1 gas a day"), gasOf(printed.configure))
+    expectRounded(rowOf("docs/rollup/alternatives.md", "the same with a million"), gasOf(printed.quiet))
+    expectRounded(rowOf("README.md", "L1 gas a day"), gasOf(printed.configure).toReversed())
+    const latency = minutesOf(printed.configure, "settlement latency")
+    expectRounded(rowOf("README.md", "Longest"), [latency, latency])
+    expectRounded(rowOf("README.md", "The same if"), [minutesOf(printed.configure, "absent leader"), latency])
+  })
 
-      await run("deploy", ...config, ...source)
-
-      growTo(2_400)
-      const join = ["--join", at("join.json")]
-      const validator = lignum(["validator", "run", ...join, ...source, "--key-file", at("a.key"), "--data", at("a"), "--l1", l1, "--port", `${port}`])
-      try {
-        await loggedBy(validator, /batch 420 has/)
-        const price = ["--data", at("prover"), "--cost-per-hour", "0.008 ETH", "--workers", "4", "--gas-per-second", "1400000"]
-        expectSamples("docs/prover/money.md", await run("price", ...join, "--l1", l1, "--proving-keys", at("keys"), ...price))
-        const change = ["--price", "0.01 gwei", "--ceiling", "0.04 gwei", "--in", "2 hours"]
-        expectSamples("docs/rollup/terms.md", await run("terms", "change", ...config, ...change))
-      } finally {
-        validator.killAll()
-      }
-    })
-  }), 240_000)
+  it("has every other amount of ether that the guides state", () => {
+    const { configure } = printed
+    const batch = etherOf(configure, "prover fees") / Number(valueOf(configure, "batches a day").replace(",", ""))
+    const run = 128 * batch
+    const computed = {
+      pots: [batch, run, ...[0.6, 0.15, 0.1, 0.05].map((share) => share * run)],
+      firstWeek: 7 * etherOf(configure, "cost a day"),
+      gasAtTenGwei: 10 * etherOf(configure, "L1 gas"),
+      // The bond above which `register` wants consent, the example of a day's gas, and the defaults of `prover.json`.
+      others: [1, 5, 4, 0.01, 0.1, 0.05]
+    }
+    const known = [...amountsIn(Object.values(printed).join("\n")).map(Number), ...Object.values(computed).flat()]
+    const guides = "docs/{start/{faq,how-it-works},prover/{join,money},rollup/{costs,deployment}}.md"
+    for (const page of ["README.md", ...pages.filter((each) => matchesGlob(each, guides))]) expectAmounts(page, known)
+  })
+})

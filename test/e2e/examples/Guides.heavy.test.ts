@@ -3,7 +3,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs"
+import { copyFileSync, existsSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { createTestClient, http, parseEther } from "viem"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
@@ -11,7 +11,7 @@ import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { readFunds } from "../../../src/chains/l1/account/ProverFunds.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { blocksIn, textOf } from "../documents/pages.ts"
+import { textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "./guideShell.ts"
 import { until } from "../../support/until.ts"
 
@@ -23,7 +23,7 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   const deployment = yield* readJoinFile(joinFile)
   const { url } = deployment.l1
   const guide = ["docs/prover/join.md", "docs/prover/maintenance.md"].map(textOf).join("\n")
-    .replaceAll("https://l1.example", url)
+    .replace("https://l1-spare.example", url.replace("127.0.0.1", "localhost")).replaceAll("https://l1.example", url)
   const { commands: [init, price, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
 
@@ -73,15 +73,4 @@ it.live("by docs/start/devnet.md and docs/prover/join.md, an operator joins a de
     // The README's command resumes the same devnet.
     const again = `--data "${join(folder, "devnet")}" --until-updates 2 --json ${pace}`
     assert.isAtLeast(updatesOf(yield* run(`cd "${packageRoot}" && npm start -- ${again}`)), 2)
-  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
-
-it.live("the command of docs/rollup/simulate.md prints the figures that the page shows", () =>
-  Effect.gen(function*() {
-    const folder = yield* temporaryFolder
-    const guide = textOf("docs/rollup/simulate.md")
-    const [rollup, , answer] = blocksIn(guide)
-    writeFileSync(join(folder, "rollup.json"), rollup.text)
-    const { commands: [simulate], run } = yield* guideShell(guide, folder)
-    const figuresIn = (text) => text.match(/\d+([.,]\d+)*/g).join(" ")
-    assert.include(figuresIn((yield* run(simulate)).stdout), figuresIn(answer.text))
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
