@@ -5,11 +5,9 @@
  * `--omit=optional` would not do, because it also drops the optional packages of a project's own tools, and must be
  * repeated at every install. The command's bundle is left out too, since it repeats Effect, viem and libp2p.
  */
-import { execFileSync } from "node:child_process"
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
 import lock from "../package-lock.json" with { type: "json" }
+import { repack } from "./pack.ts"
 import { pinsOf } from "./pins.ts"
 
 type Manifest = Readonly<Record<string, unknown>>
@@ -20,17 +18,10 @@ const leanManifest = ({ devDependencies: _tools, scripts: _scripts, ...manifest 
   return { ...manifest, optionalDependencies: pinsOf({ ...lock.packages, "": root }).optionalDependencies }
 }
 
-export const writeLean = (full: string, lean: string): void => {
-  const folder = mkdtempSync(join(tmpdir(), "lignum-lean-"))
-  try {
-    execFileSync("tar", ["-xzf", full, "-C", folder])
-    const at = (path: string): string => join(folder, "package", path)
+export const writeLean = (full: string, lean: string): void =>
+  repack(full, lean, (at) => {
     rmSync(at("dist/command"), { recursive: true })
     renameSync(at("dist/cli/support/unbundled.js"), at("dist/cli/support/run.js"))
     const file = at("package.json")
     writeFileSync(file, `${JSON.stringify(leanManifest(JSON.parse(readFileSync(file, "utf8"))), null, 2)}\n`)
-    execFileSync("tar", ["-czf", lean, "-C", folder, "package"])
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
-}
+  })

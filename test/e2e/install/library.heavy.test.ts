@@ -3,8 +3,9 @@
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { dirname, join } from "node:path"
+import { join } from "node:path"
 import manifest from "../../../package.json" with { type: "json" }
+import { writeLean } from "../../../packaging/lean.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { blocksIn, textOf } from "../documents/pages.ts"
 import { expectSettlement, libraryPrograms, packClone, shellIn } from "./user.ts"
@@ -23,8 +24,8 @@ const blockOf = (page, language) => blocksIn(textOf(page)).find((block) => block
 
 beforeAll(async () => {
   const clone = join(folder, "clone")
-  await packClone(clone)
-  await shellIn(clone, { programs: [dirname(process.execPath)] }).run("node packaging/packLean.ts")
+  const { tarball } = await packClone(clone)
+  writeLean(join(clone, tarball), join(clone, tarball.replace("lignum", "lignum-lean")))
   await shellIn(join(folder, "tools")).run(`npm install --prefix . pnpm@${pnpmVersion}`)
   return () => rmSync(folder, { recursive: true })
 })

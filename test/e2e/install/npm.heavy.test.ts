@@ -100,6 +100,13 @@ describe("an install", () => {
 
     if (!isLongForm) return
 
+    it("`npm ci` in a clone prints at most ten lines, and still shows an error", async () => {
+      const shell = newShell()
+      assert.isAtMost(Number(await shell.run(`git clone --quiet '${clone}' own && cd own && npm ci 2>&1 | wc -l`)), 10)
+      const { stderr } = await shell.attempt("cd own && rm package-lock.json && npm ci")
+      assert.match(stderr, /npm error .* can only install with an existing package-lock\.json/)
+    })
+
     it.skipIf(!hasGo)("settles a running geth by docs/rollup/rehearsal.md, and pays both provers", async () => {
       const shell = newShell()
       await shell.run(commandsOf("For the whole machine"))

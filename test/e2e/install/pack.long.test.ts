@@ -1,16 +1,22 @@
 import { assert, it } from "@effect/vitest"
-import { mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { packClone, shellIn } from "./user.ts"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
+import { cloneInto, shellIn } from "./user.ts"
 
-it("`npm pack` gives the same bytes in another folder and time zone", async ({ onTestFinished }) => {
+it("`npm run tarballs` gives the same bytes in another folder, time, time zone and umask", async (test) => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-pack-"))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const { tarball } = await packClone(join(folder, "first"))
-  await packClone(join(folder, "second"))
-  await shellIn(join(folder, "second")).run(`rm ${tarball} && TZ=Asia/Tokyo npm pack --silent`)
-  // If they differ, this says where.
-  await shellIn(folder).run(`for name in first second; do tar -xzf $name/${tarball} -C $name; done; diff -r {first,second}/package`)
-  assert.isTrue(readFileSync(join(folder, "first", tarball)).equals(readFileSync(join(folder, "second", tarball))))
+  test.onTestFinished(() => rmSync(folder, { recursive: true }))
+  await cloneInto(join(folder, "origin"))
+  const shell = shellIn(folder)
+  for (const [clone, umask, zone] of [["one", "022", "UTC"], ["another/folder", "077", "Asia/Tokyo"]]) {
+    await shell.run(`umask ${umask} && git clone origin ${clone} && cd ${clone} && ln -s '${packageRoot}/node_modules' .
+      TZ=${zone} npm run --silent tarballs > printed 2>&1
+      sha256sum lignum-[0-9]*.tgz lignum-lean-*.tgz | diff - printed`)
+  }
+  await shell.run("diff one/printed another/folder/printed")
+  // No entry records its owner, so another user gets the same bytes, too.
+  const owners = await shell.run("ls one/*.tgz | xargs -n 1 tar -tvf | cut -d ' ' -f 2 | sort -u | xargs")
+  assert.strictEqual(owners, "0/0")
 })
