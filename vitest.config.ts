@@ -15,9 +15,10 @@ const size = (name: string, minutes: number, include: Array<string>, exclude: Ar
 /** The one test of a whole devnet that `npm test` runs. */
 const devnet = "test/e2e/devnet.test.ts"
 
-/** CI has no time for these. They build Rust for over 20 minutes, or run a whole chain in real time. */
+/** CI has no time for these. They build Rust, the Nix flake or the image, or run a whole chain in real time. */
 const manual = [
   "test/e2e/{evm,op-stack,sp1}/*.long.test.ts",
+  "test/e2e/{install/nix,containers/Image}.long.test.ts",
   "test/**/{chain,CometBft,Lifecycle,NewGenesis,Page,Tour}.long.test.ts"
 ]
 

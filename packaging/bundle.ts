@@ -27,18 +27,6 @@ const keepUrls = (folder: string): Plugin => ({
   }
 })
 
-/** Nix rewrites the manifest during the build, with paths that must not stay in the package. */
-const keepManifest = (folder: string): Plugin => ({
-  name: "keep-manifest",
-  resolveId: {
-    filter: { id: /^[./]+package\.json$/ },
-    handler: (name, importer = "") => {
-      const file = join(importer, "..", name)
-      return file === join(packageRoot, "package.json") ? { id: relative(folder, file), external: true } : undefined
-    }
-  }
-})
-
 export const bundle = async (entry: string, folder: string, plugins: ReadonlyArray<Plugin> = []): Promise<void> => {
   const { output } = await build({
     input: entry,
@@ -49,7 +37,7 @@ export const bundle = async (entry: string, folder: string, plugins: ReadonlyArr
     // The bytes must not depend on where a linked `node_modules` lies.
     resolve: { symlinks: false },
     checks: { pluginTimings: false },
-    plugins: [...plugins, keepUrls(folder), keepManifest(folder)],
+    plugins: [...plugins, keepUrls(folder)],
     output: {
       dir: folder,
       format: "esm",

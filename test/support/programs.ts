@@ -1,4 +1,4 @@
-/** Programs that the tests of a managed Postgres need. */
+/** Finds programs that only some tests need. */
 import { existsSync } from "node:fs"
 import { delimiter, join } from "node:path"
 
@@ -9,3 +9,9 @@ const find = (name: string, ...more: ReadonlyArray<string>): string | undefined 
 export const pgbouncerProgram = (): string | undefined => find("pgbouncer", "/usr/sbin")
 
 export const opensslProgram = (): string | undefined => find("openssl")
+
+/** Says which of the programs are not in the PATH. Returns undefined if all are. */
+export const whyNotAll = (...names: ReadonlyArray<string>): string | undefined => {
+  const missing = names.filter((name) => find(name) === undefined)
+  return missing.length > 0 ? `They need these programs in the PATH: ${missing.join(", ")}.` : undefined
+}

@@ -40,7 +40,6 @@ const checks = {
   rules: check(process.execPath, "test/support/rules.ts"),
   "Solidity lint": check(binary("solhint"), "--max-warnings", "0", "contracts/src/**/*.sol"),
   "Solidity format": check(binary("forge"), "fmt", "--check"),
-  flake: check(process.execPath, "test/e2e/flake/check.ts"),
   contracts: forge
 }
 const usual = [...Object.keys(checks), "devnet", "quick"]

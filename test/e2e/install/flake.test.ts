@@ -1,0 +1,25 @@
+/** What `flake.nix` expects of the lock files. `nix.long.test.ts` builds it. */
+import { assert, it } from "@effect/vitest"
+import lock from "../../../package-lock.json" with { type: "json" }
+import manifest from "../../../package.json" with { type: "json" }
+import { textOf } from "../documents/pages.ts"
+
+const flake = textOf("flake.nix")
+const placesWhere = (holds) => Object.keys(lock.packages).filter((place) => place !== "" && holds(lock.packages[place]))
+
+it.each([["x64", "amd64"], ["arm64", "arm64"]])("the flake names only locked packages for %s", (cpu, arch) => {
+  const text = flake.replaceAll("${cpu}", cpu).replaceAll("${arch}", arch)
+  const named = text.match(/node_modules\/(@[\w-]+\/|node-)[\w.-]+/g)
+  assert.include(named, `node_modules/node-linux-${cpu}`)
+  assert.containsAllKeys(lock.packages, named)
+})
+
+it("each package has a hash, and needs no install script, because the flake only unpacks it", () => {
+  assert.isEmpty(placesWhere(({ integrity }) => !integrity?.startsWith("sha512-")))
+  const denied = Object.keys(manifest.allowScripts).filter((name) => manifest.allowScripts[name] === false)
+  assert.sameMembers(placesWhere((entry) => entry.hasInstallScript), denied.map((name) => `node_modules/${name}`))
+})
+
+it("flake.lock has the flake's release of nixpkgs", () => {
+  assert.include(flake, `"github:NixOS/nixpkgs/${JSON.parse(textOf("flake.lock")).nodes.nixpkgs.original.ref}"`)
+})
