@@ -9,11 +9,15 @@ RUN npm ci --ignore-scripts --no-audit
 COPY . .
 # `lignum --version` prints this commit.
 ARG COMMIT=unknown
-# The package keeps the dependencies that `npm ci` has checked by their hashes. The base has Node, and only tests use forge.
+# The package keeps the dependencies that `npm ci` has checked by their hashes.
+# It needs no second Node, no forge, no bb for other platforms, and no compiler, which npm keeps as an optional peer.
 RUN echo "${COMMIT}" > src/platform/process/commit.txt \
   && npm pack --silent \
   && npm prune --omit=dev --ignore-scripts --no-audit \
-  && rm -r node_modules/node-linux-* node_modules/@foundry-rs/forge-* \
+  && rm -r node_modules/node-linux-* node_modules/@foundry-rs/forge-* node_modules/typescript node_modules/@typescript \
+  && platform="$(node --print 'process.arch.replace("x64", "amd64")')-linux" \
+  && find node_modules/@aztec/bb.js/build -mindepth 1 -maxdepth 1 ! -name "${platform}" -exec rm -r {} + \
+  && find node_modules/.bin -xtype l -delete \
   && mkdir /package \
   && tar -xzf lignum-*.tgz --strip-components=1 -C /package \
   && mv node_modules /package/ \

@@ -33,6 +33,13 @@ jobs:
           cache: false
       - uses: mamba-org/setup-micromamba@v2
       - run: rustup default 1.95.0
+      # Only the project `manual` needs these. .ci/run installs the other tools.
+      - if: matrix.command == '.ci/run manual'
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes buildah debian-archive-keyring debootstrap nix-bin patchelf
+      # Nix's sandbox needs user namespaces, which Ubuntu restricts.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       # The tests of networks, containers and systemd need root.
       - run: |
           sudo git config --system --add safe.directory '*'
@@ -40,6 +47,7 @@ jobs:
         env:
           COMMAND: ${{ matrix.command }}
 
+  # The commands of test/e2e/install/nix.long.test.ts, with the real nixpkgs.
   nix:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -49,7 +57,10 @@ jobs:
           persist-credentials: false
       - uses: cachix/install-nix-action@v31
       - run: nix build --print-build-logs
-      - run: result/bin/lignum devnet --until-updates 1 --json
+      - run: nix build --print-build-logs --rebuild .#lignum .#lignum.node
+      - run: nix flake check --print-build-logs
+      - run: nix run . -- --until-updates 1 --json
+      - run: nix develop --command bash -ec 'install-modules; npm test -- types format lint contracts'
 
   image:
     runs-on: ubuntu-24.04

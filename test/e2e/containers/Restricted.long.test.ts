@@ -1,5 +1,6 @@
 // @module-tag realtime
 // @module-tag internet
+// @module-tag compose
 /** Node, `post` and validator as the files in `ops/` run them, under all restrictions of a container together. */
 import { it } from "@effect/vitest"
 import * as compose from "./compose.ts"

@@ -1,12 +1,16 @@
-/** A STAND-IN for Docker Compose: turns the services of `ops/compose` into containers. */
-import { Record } from "effect"
+/** A STAND-IN for Docker's engine: turns the services of `ops/compose`, as Compose reads them, into containers. */
 import { load } from "js-yaml"
 import { execFileSync } from "node:child_process"
 import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { textOf } from "../documents/pages.ts"
 
-const { services } = load(textOf("ops/compose/compose.yaml"))
+export const servicesWith = (variables) => {
+  const words = "--env-file /dev/null --file - --profile * config --format json".split(" ")
+  const options = { input: textOf("ops/compose/compose.yaml"), env: { PATH: process.env.PATH, ...variables } }
+  return JSON.parse(execFileSync("docker-compose", words, { ...options, stdio: "pipe" })).services
+}
+
 const scraped = load(textOf("ops/compose/prometheus.yml")).scrape_configs
   .map(({ static_configs: [{ targets }] }) => targets[0].split(":"))
 
@@ -14,8 +18,7 @@ const OWNER = "1000650000:0"
 
 /** Prepares a start of a program. Its files are in `folder`, and stay there for the next start. */
 export const prepare = (program, folder, { files, join: joinFile, keys, proxy, urls }) => {
-  const { command, environment, mem_limit: limit, tmpfs, user, volumes } = services[program]
-  const expand = (text) => text.replace(/\$\{(\w+):[-?](.*)\}/, (_, name, usual) => ({ OWNER, ...urls })[name] ?? usual)
+  const { command, environment, mem_limit: limit, tmpfs, user, volumes } = servicesWith({ OWNER, ...urls })[program]
   const [own, tmp] = [join(folder, "own"), join(folder, "tmp")]
   if (!existsSync(folder)) {
     for (const path of [own, tmp]) mkdirSync(path, { recursive: true })
@@ -25,14 +28,14 @@ export const prepare = (program, folder, { files, join: joinFile, keys, proxy, u
     if (program === "node") cpSync(keys, join(own, "keys"), { recursive: true })
     execFileSync("chown", ["-R", OWNER, folder])
   }
-  const [uid, gid] = expand(user).split(":").map(Number)
+  const [uid, gid] = user.split(":").map(Number)
   return {
-    args: command.map(expand),
-    env: { ...Record.map(environment ?? {}, (value) => expand(String(value))), ...proxy },
-    mounts: [`${own}:${volumes[0].split(":")[1]}:rw`, `${tmp}:${tmpfs[0].split(":")[0]}:rw`],
+    args: command,
+    env: { ...environment, ...proxy },
+    mounts: [`${own}:${volumes[0].target}:rw`, `${tmp}:${tmpfs[0].split(":")[0]}:rw`],
     user: uid,
     groups: [gid],
-    mebibytes: 1_024 * /^(\d+)g$/.exec(expand(limit))[1],
+    mebibytes: limit / 2 ** 20,
     port: Number(scraped.find(([name]) => name === program)[1]),
     probes: ["/readyz"],
     names: [program]

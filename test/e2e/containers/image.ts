@@ -10,18 +10,15 @@ const stated = (keyword) => [...lastStage.matchAll(new RegExp(`^${keyword} (.*)`
 
 export const image = {
   entrypoint: JSON.parse(stated("ENTRYPOINT")[0]),
+  user: stated("USER")[0].split(":").map(Number),
   workdir: stated("WORKDIR")[0],
   package: stated("COPY")[0].split(" ").at(-1),
   env: { PATH: "/usr/local/bin:/usr/bin", ...Object.fromEntries(stated("ENV").map((pair) => pair.split("="))) }
 }
 
-/**
- * Returns the mounts that make up the image. `LIGNUM_TEST_IMAGE` names the root folder of a built one. Without it, this
- * machine's /usr and the npm package with this checkout's dependencies are a STAND-IN.
- */
+/** The mounts of a STAND-IN for the image: this machine's /usr, and the package with this checkout's dependencies. */
 export const imageMounts = (folder) =>
   Effect.promise(async () => {
-    if (process.env.LIGNUM_TEST_IMAGE) return [`${process.env.LIGNUM_TEST_IMAGE}/usr:/usr:ro`]
     const { tarball } = await packClone(join(folder, "clone"))
     await shellIn(folder).run(`umask 022
       mkdir -p usr/local/bin .${image.package}/node_modules

@@ -54,10 +54,10 @@ const expectCommandsInside = Effect.fnUntraced(function*({ args: [, config], exe
   assert.include(yield* exec("lignum", "jobs", "retry", "none", config), "no job")
 })
 
-export const settlesOn = (platform) =>
+export const settlesOn = (platform, mountsIn = imageMounts) =>
   Effect.gen(function*() {
     const [folder, network] = [yield* temporaryFolder, yield* openNetwork]
-    const [base, rollup] = yield* Effect.all([imageMounts(join(folder, "image")), deployed], { concurrency: 2 })
+    const [base, rollup] = yield* Effect.all([mountsIn(join(folder, "image")), deployed], { concurrency: 2 })
     network.routes.set("l1.example", rollup.l1Port)
     const start = startAll({ base, folder, network, platform, rollup })
 
