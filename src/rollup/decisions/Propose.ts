@@ -38,6 +38,7 @@ import { createOnce, type Reuse, type Sender } from "./Sending.ts"
 import type { Registry } from "./Progress.ts"
 import { keysIn, resumePointOf } from "./SuccessorReview.ts"
 import { readPayee, windDownCode, windDownSource } from "./WindDown.ts"
+import { type Unit, unitOf } from "../../domain/BatchWords.ts"
 
 export const draftHandOver = Effect.fnUntraced(function*({ config }: WithConfig): L1Step<Decision> {
   return { kind: "hand-over", validators: (yield* readRollupFile(config)).validators }
@@ -103,7 +104,7 @@ export const draftWindDown = Effect.fnUntraced(
 
 /** The first live checkpoint that is neither before a block nor before the proven tip. */
 const checkpointFrom = Effect.fnUntraced(
-  function*(team: Sender, block: number): Effect.fn.Return<Checkpoint, DecisionRefused> {
+  function*(team: Sender, block: number, { one }: Unit): Effect.fn.Return<Checkpoint, DecisionRefused> {
     const { behind, beyond, tip } = yield* Effect.provide(
       RollupView.use(({ present }) => present),
       layerView(team, team.account)
@@ -111,7 +112,7 @@ const checkpointFrom = Effect.fnUntraced(
     const least = Math.max(block, tip.number)
     const found = [behind, ...beyond.map(({ checkpoint }) => checkpoint)].find(({ number }) => number >= least)
     return found ??
-      (yield* refuse(`L1 has no checkpoint at or after block ${least}. Wait for one, or lower --resume-at`))
+      (yield* refuse(`L1 has no checkpoint at or after ${one} ${least}. Wait for one, or lower --resume-at`))
   }
 )
 
@@ -177,7 +178,8 @@ export const draftUpgrade = Effect.fnUntraced(
     yield* checkGovernor(registry, stated)
     const deployment = yield* readDeployment(stated.at("addresses.json"))
     const rollup = yield* withSuccessorRefunds(yield* checkUpgrade(files, stated))
-    const start = resumeAt === undefined ? {} : { resumeAt: yield* checkpointFrom(team, resumeAt) }
+    const unit = unitOf(rollup.file.source !== undefined)
+    const start = resumeAt === undefined ? {} : { resumeAt: yield* checkpointFrom(team, resumeAt, unit) }
     const header = start.resumeAt && (yield* findHeader(files.deployment, start.resumeAt))
     const options = { ...rollup.options, deployment, ...start }
     // A rehearsal takes a creation whose nonce is used for done, and `post` uses nonces meanwhile.

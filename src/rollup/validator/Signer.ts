@@ -147,7 +147,7 @@ export class Signer {
     const { batches, offer, rollup, round: { signatures } } = yield* this.#present
     const { epoch, publicKeys } = rollup.validators.at(-1)!
     if (!publicKeys.includes(key.publicKey)) return yield* refuse("its key is not in L1's validator set")
-    if (offer.taken?.includes(number)) return yield* refuse(`it has signed another block ${number}`)
+    if (offer.taken?.includes(number)) return yield* refuse(`it has signed another batch ${number}`)
     const checkpoint = offer.checkpoints.find((each) => each.number === number && each.parent === parent)
     if (checkpoint === undefined) return yield* refuse("it signs only the checkpoints of GET /offer")
     if (!signatures.has(checkpoint.id)) {

@@ -11,10 +11,12 @@ import { layerSqlite, type SqliteOpenError } from "../../platform/sql/Sqlite.ts"
 
 export class SignedAnother extends Schema.TaggedError<SignedAnother>()("SignedAnother", {
   number: Schema.Int,
-  block: Schema.String
+  block: Schema.String,
+  noun: Schema.Literals(["block", "batch"])
 }) {
   override get message(): string {
-    return `this validator has signed another block ${this.number} (${this.block}), and signs only one for each number`
+    return `this validator has signed another ${this.noun} ${this.number} (${this.block}), ` +
+      "and signs only one for each number"
   }
 }
 
@@ -38,7 +40,9 @@ export const blockOf = ({ blockHash, stateRoot, totalProverFees, totalProverGas 
   `hash ${blockHash}, state ${stateRoot}, fees ${totalProverFees}, gas ${totalProverGas}`
 
 const expectSame = (block: string, checkpoint: Checkpoint): Effect.Effect<void, SignedAnother> =>
-  block === blockOf(checkpoint) ? Effect.void : Effect.fail(new SignedAnother({ number: checkpoint.number, block }))
+  block === blockOf(checkpoint)
+    ? Effect.void
+    : Effect.fail(new SignedAnother({ number: checkpoint.number, block, noun: "block" }))
 
 export const layerRecordFile = (file: string): Layer.Layer<SqlClient.SqlClient, SqliteOpenError> => {
   return layerSqlite(file, { synchronous: "FULL" })

@@ -139,7 +139,7 @@ export class SlashingProtection {
     const signatures = yield* sql.withTransaction(Effect.gen({ self: this }, function*() {
       yield* this.#write(checkpoint, generation, finalGeneration)
       const { block } = (yield* this.#rowOf(number))[0]!
-      if (block !== blockOf(checkpoint)) return yield* new SignedAnother({ number, block })
+      if (block !== blockOf(checkpoint)) return yield* new SignedAnother({ number, block, noun: "batch" })
       return yield* this.#countTo((yield* this.#readRecord()).signatures + 1)
     }))
     yield* store.noteSigned(this.#name, number, { signatures, ...this.#gap && { gap: this.#gap } })

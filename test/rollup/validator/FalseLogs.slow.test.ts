@@ -15,7 +15,7 @@ test("an invented revert frees no number that it has signed", function*(world, v
   const revert = inventedEvent("CheckpointsReverted", blocks.at(-1), blocks)
   validator.changeLogs = (events, from, to) => from <= revert.at.block && revert.at.block <= to ? [...events, revert] : events
   yield* mine(world, 30)
-  assert.include(yield* refusal(validator.sign(root.id, 4)), "it has signed another block 4")
+  assert.include(yield* refusal(validator.sign(root.id, 4)), "it has signed another batch 4")
   assert.include(yield* validator.codes(), "L1Unreadable")
 })
 

@@ -106,7 +106,7 @@ test("one of four has signed a cut when the chain goes on: the others end the ba
   yield* pause(committee)
   yield* committee.certify(3, all.slice(0, 1))
   yield* committee.after(40, { final: 5 })
-  assert.include(yield* refusal(all[0].sign(committee.live.at(-1).id, 3)), "signed another block 3")
+  assert.include(yield* refusal(all[0].sign(committee.live.at(-1).id, 3)), "signed another batch 3")
   yield* committee.post(3, all.slice(1))
   yield* expectAll(all, heights, [0, 1, 2, 5])
 }, four)

@@ -38,7 +38,7 @@ for (const [signers, maxBlocks, way] of [[2, 6, [5, 6]], [4, 2, [3, 5]]]) {
     yield* world.post(2)
     yield* world.certify(4, members.slice(0, signers))
     yield* world.after(75, { final: 6, fork: 3 })
-    assert.include(yield* refusal(members[0].sign(world.live[1].id, 4)), "has signed another block 4")
+    assert.include(yield* refusal(members[0].sign(world.live[1].id, 4)), "has signed another batch 4")
     for (const number of way) assertKept(yield* world.post(number))
     yield* world.settle(kept, way.at(-1))
   }, { size: 4, maxBlocks })

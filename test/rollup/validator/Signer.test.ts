@@ -47,7 +47,7 @@ test("with sound parts, it signs", function*() {
 
 const faults = {
   "its key has left the set": [({ rollup }) => rollup.validators.push({ epoch: 1n, publicKeys: [other.publicKey] }), /not in L1's/],
-  "it has signed another batch with the number": [({ protection }) => protection.takenAfter = () => Effect.succeed([2]), /another block 2/],
+  "it has signed another batch with the number": [({ protection }) => protection.takenAfter = () => Effect.succeed([2]), /another batch 2/],
   "its batches are not in step with L1": [({ maker }) => maker.isInStepWith = () => false, /signs only/],
   "its batches do not continue L1's head": [({ store }) => store.continues = () => Effect.succeed(false), /signs only/],
   "its node does not confirm the batch": [({ maker }) => maker.confirm = () => Effect.fail({ message: "forked" }), /forked/],

@@ -120,7 +120,7 @@ export const EarningsPanel = () => {
       {lacksL1(node.value!) && <p class="note">As of L1 block {now.audit.l1Block}, the last that the node read.</p>}
       {BigInt(now.owed ?? 0) > 0n && (
         <p class="note">
-          The vault owes <Ether wei={now.owed!} /> more, for unpaid blocks.
+          The vault owes <Ether wei={now.owed!} /> more, for unpaid {unit.value.many}.
         </p>
       )}
       <Flow parts={parts} />
