@@ -103,9 +103,9 @@ class Play {
     const registered = checkpoints.map(({ checkpoint: { number }, registeredAt }) => ({ number, registeredAt }))
     const provers = [...new Set(leaves.map(({ prover }) => prover))]
     for (const { address, planner } of this.#provers) {
-      planner.register(registered.filter(({ number }) => number > tip.number))
       const ownLeaves = leaves.filter(({ prover }) => prover === address).length
       planner.hearPayments([{ from: planner.tip.number, to: tip.number, provers, ownLeaves }], now)
+      planner.register(registered.filter(({ number }) => number > tip.number))
       if (leaves.length > 0) planner.settle(refOf(tip.number))
       planner.assign(rota.assignment, now, rota)
     }

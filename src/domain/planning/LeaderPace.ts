@@ -15,8 +15,11 @@
  * fastest rival needs 2.5 minutes, both book.
  */
 import { Schema } from "effect"
-import { day } from "../SpanText.ts"
+import type { Booking } from "../contracts/Bookings.ts"
+import type { Address } from "../Hash.ts"
+import { day, minute } from "../SpanText.ts"
 import { nearEqual } from "./Forecast.ts"
+import type { Peers } from "./Peers.ts"
 
 /** What a node keeps across a restart. */
 export const PaceRecord = Schema.Struct({
@@ -38,13 +41,13 @@ export const TooSlow = Schema.Struct({
 export type TooSlow = typeof TooSlow.Type
 
 /** A pace is the median of seven proofs, so four quick ones correct it within the hour. */
-const timedEvery = 12 * 60_000
+const timedEvery = 12 * minute
 
 /** A node that has just started knows no rival's pace, and would take itself for the fastest. */
-const listensFor = 10 * 60_000
+const listensFor = 10 * minute
 
 /** After so long, only rivals that have booked count. Otherwise a fast one could keep every run without a leader. */
-const rivalsBookWithin = 60 * 60_000
+const rivalsBookWithin = 60 * minute
 
 const passLasts = 7 * day
 
@@ -54,12 +57,14 @@ export const isFastEnough = (pace: number, bound: number, rivals: ReadonlyArray<
 }
 
 export class LeaderPace {
-  readonly bound: number
+  readonly #me: Address
+  readonly #bound: number
   readonly #startedAt: number
   #record: PaceRecord | undefined
 
-  constructor(bound: number, record: PaceRecord | undefined, now: number) {
-    this.bound = bound
+  constructor(me: Address, bound: number, record: PaceRecord | undefined, now: number) {
+    this.#me = me
+    this.#bound = bound
     this.#startedAt = now
     this.#record = record
   }
@@ -72,30 +77,29 @@ export class LeaderPace {
   /** Undefined if the node may book. */
   tooSlow(now: number): TooSlow | undefined {
     const { pace, passedAt = -Infinity } = this.#record ?? {}
-    const mayBook = now < passedAt + passLasts || (pace ?? Infinity) <= this.bound
-    return mayBook ? undefined : { pace: pace ?? null, bound: this.bound }
-  }
-
-  /** Whether a rival counts although it has not booked. */
-  expectsBookings(now: number): boolean {
-    return now < this.#startedAt + rivalsBookWithin
+    const mayBook = now < passedAt + passLasts || (pace ?? Infinity) <= this.#bound
+    return mayBook ? undefined : { pace: pace ?? null, bound: this.#bound }
   }
 
   needsTrial(now: number): boolean {
     return this.tooSlow(now) !== undefined && this.#isStale(now)
   }
 
-  /** Notes the node's pace after a proof of its own. */
-  timed(pace: number, rivals: ReadonlyArray<number>, now: number): void {
-    if (this.tooSlow(now) === undefined && !this.#isStale(now)) return
+  /** Notes the node's pace after a proof of its own. A leader that is silent for a moment is still a rival. */
+  timed(peers: Pick<Peers, "members" | "paces">, bookings: ReadonlyArray<Booking>, now: number): void {
+    const pace = peers.paces.of(this.#me).shown
+    if (pace === undefined || (this.tooSlow(now) === undefined && !this.#isStale(now))) return
+    const heard = now < this.#startedAt + rivalsBookWithin ? peers.members(now) : []
+    const provers = [...heard.map(({ prover }) => prover), ...bookings.map(({ leader }) => leader)]
+    const rivals = provers.filter((prover) => prover !== this.#me).flatMap((rival) => peers.paces.of(rival).shown ?? [])
     const knowsRivals = now >= this.#startedAt + listensFor
-    const passes = knowsRivals ? isFastEnough(pace, this.bound, rivals) : pace <= this.bound
+    const passes = knowsRivals ? isFastEnough(pace, this.#bound, rivals) : pace <= this.#bound
     this.#record = { ...this.#record, pace: Math.ceil(pace), timedAt: now, ...passes && { passedAt: now } }
   }
 
   /** A trial that has outlasted the bound has its answer, even if it never ends. */
   triesSince(since: number, now: number): void {
-    if (now - since > this.bound && this.needsTrial(now)) this.#record = { ...this.#record, timedAt: now }
+    if (now - since > this.#bound && this.needsTrial(now)) this.#record = { ...this.#record, timedAt: now }
   }
 
   /** The clock of the last process may have been ahead. */

@@ -177,11 +177,7 @@ export class Planner<P extends Piece> {
 
   /** How long this node's proofs usually take. Undefined before its first one. */
   get usualTime(): number | undefined {
-    return this.usualTimeOf(this.#settings.me.prover)
-  }
-
-  usualTimeOf(prover: Address): number | undefined {
-    return this.#peers.paces.of(prover).shown
+    return this.#peers.paces.of(this.#settings.me.prover).shown
   }
 
   /** The blocks that all other provers can prove in a millisecond. */
@@ -308,7 +304,7 @@ export class Planner<P extends Piece> {
     return helping.length === 0 || this.#settings.buys || this.#peers.hasIdleEqual ? [] : helping
   }
 
-  get peers(): Pick<Peers, "members" | "retain" | "work"> {
+  get peers(): Pick<Peers, "members" | "paces" | "retain" | "work"> {
     return this.#peers
   }
 

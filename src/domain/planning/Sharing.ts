@@ -163,10 +163,12 @@ export class Sharing {
 
   /** The newest block with which this node can time itself and hold no one up, and the prover that has it. */
   takeForTrial(head: number): { readonly number: number; readonly holder: Address } | undefined {
+    const { leaders } = this
+    if (!leaders?.rules.leadTime || !this.hasOwnBlocks) return undefined
     for (let block = this.#blocks.get(head); block !== undefined; block = this.#blocks.get(block.number - 1)) {
       const { number, provers } = block
-      const leader = this.leaders?.of(number)
-      const [holder = leader && this.leaders?.shuns(leader, number) ? leader : undefined] = provers
+      const leader = leaders.of(number)
+      const [holder = leader && leaders.shuns(leader, number) ? leader : undefined] = provers
       if (holder === undefined || provers.has(this.#me)) continue
       block.isTrial = true
       return { number, holder }

@@ -208,7 +208,7 @@ const updateSizes = ({ system: { maxBlocks: most, merges } }: Workload): Readonl
       return { blocksPerUpdate, maxBlocks: largest - largest % blocksPerUpdate }
     })
 
-interface Candidate {
+export interface Candidate {
   readonly sizes: Sizes
   /** The shortest wait that may be wanted of them. */
   readonly wait: number
@@ -249,15 +249,13 @@ function* candidates(workload: Workload, wanted: number, stated: Partial<Sizes>)
 }
 
 /** The cheapest sizes that keep a wait, with those values that are stated. Undefined if there are none. */
-export const deriveSizes = (workload: Workload, wait: number, stated: Partial<Sizes> = {}): Sizes | undefined => {
+export const cheapest = (workload: Workload, wait: number, stated: Partial<Sizes> = {}): Candidate | undefined => {
   const timely = [...candidates(workload, wait, stated)].filter((each) => each.wait <= wait)
-  return timely.sort((one, other) => one.gasADay - other.gasADay)[0]?.sizes
+  return timely.sort((one, other) => one.gasADay - other.gasADay)[0]
 }
 
-/** The least gas of any sizes, and the shortest wait that gets it. Undefined if no sizes keep up. */
-export const leastGas = (workload: Workload): Pick<Candidate, "gasADay" | "wait"> | undefined => {
-  const timely = [...candidates(workload, day, {})].filter(({ wait }) => wait <= day)
-  return timely.sort((one, other) => one.gasADay - other.gasADay)[0]
+export const deriveSizes = (workload: Workload, wait: number, stated: Partial<Sizes> = {}): Sizes | undefined => {
+  return cheapest(workload, wait, stated)?.sizes
 }
 
 /** The shortest wait, in whole minutes, for which there are sizes. Infinite if no sizes keep up. */

@@ -7,7 +7,7 @@ import { leadTimeFor, patienceWithin } from "../../domain/fees/MarketSizing.ts"
 import { gasText } from "../../domain/Gas.ts"
 import { absenceFor, holdInBacklog, leaderProofTimeFor, leadsFor, longestProof } from "../../domain/source/LongRuns.ts"
 import * as Sizing from "../../domain/source/Sizing.ts"
-import { minute, minutesText, secondsText, spanText, toWholeMinutes } from "../../domain/SpanText.ts"
+import { day, minute, minutesText, secondsText, spanText, toWholeMinutes } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
 import { leadName } from "../config/MarketTerms.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
@@ -27,10 +27,7 @@ const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
  * @param led whose lead follows the length of a run. It stays if no fixed lead meets the target at a fair price
  */
 export const withBestLead = (led: Sizing.Workload, target: number): Sizing.Workload => {
-  const gasOf = (workload: Sizing.Workload): number => {
-    const sizes = Sizing.deriveSizes(workload, target)
-    return sizes === undefined ? Infinity : Sizing.forecast(workload, sizes).gasADay
-  }
+  const gasOf = (workload: Sizing.Workload): number => Sizing.cheapest(workload, target)?.gasADay ?? Infinity
   const [best = led] = Array.sortWith(withEachLead(led), gasOf, Order.Number)
   return gasOf(best) < dearest * gasOf(led) ? best : led
 }
@@ -73,7 +70,7 @@ const crowdFact = (hold: number, busyRun: number): Fact => {
 
 function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fact> {
   if (workload.lead === undefined) return
-  const choices = withEachLead(workload).flatMap((each) => Sizing.leastGas(each) ?? [])
+  const choices = withEachLead(workload).flatMap((each) => Sizing.cheapest(each, day) ?? [])
   const [least] = Array.sortWith(choices, (each) => each.gasADay, Order.Number)
   if (least === undefined) return
   const wait = spanText(toWholeMinutes(least.wait))

@@ -375,7 +375,6 @@ describe("OC-6: led runs", () => {
     const planner = led([bob, me])
     for (let from = 0; from < 8; from++) planner.add(by(from, me), minute, true)
     planner.register([{ number: 8, registeredAt: 80n * 60n }])
-    planner.register([])
     settle(planner, 8, 80 * minute + waited, { provers: [bob], ownLeaves: 0 })
     expect(planner.shunned).toEqual(shunned)
   })
@@ -384,7 +383,6 @@ describe("OC-6: led runs", () => {
     const planner = led([bob, me])
     for (let from = 0; from < 8; from++) planner.add(by(from, me), minute, true)
     planner.register([{ number: 2, registeredAt: 60n }, { number: 8, registeredAt: 30n * 60n }])
-    planner.register([])
     settle(planner, 8, 31 * minute, { provers: [stranger], ownLeaves: 0 })
     expect(planner.shunned).toEqual([])
   })
@@ -485,7 +483,6 @@ describe("OC-6: led runs", () => {
         planner.ended(atom)
       }
       planner.register([{ number: 32, registeredAt: BigInt(now / 1_000) }])
-      planner.register([])
       settle(planner, 32, now, { provers: [bob], ownLeaves: 0 })
       expect(planner.shunned).toEqual([])
     })

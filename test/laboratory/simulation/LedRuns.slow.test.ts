@@ -12,10 +12,10 @@ import { accounts, alarmsOf, begunBy, domain, paidBlocks, proofs, settledTo, sta
 import { pass, virtual } from "./virtual.ts"
 import { activityOf, deedsOf, minute, said, until, worldOf } from "./world.ts"
 
-const inWorld = ({ blockTime = 10, lead = 4 * minute, length, provers = 2, run, ...more }) => {
+const inWorld = ({ blockTime = 10, checkpointInterval = 2, lead = 4 * minute, length, provers = 2, run, ...more }) => {
   const market = { ...noMarketRules, updateBlocks: run, leadTime: lead, ...more }
   const parameters = new ProtocolParameters({ ...defaultParameters, market })
-  const ledger = { blockTime: Duration.seconds(blockTime), checkpointInterval: 2, length, demand: () => 8_000n }
+  const ledger = { blockTime: Duration.seconds(blockTime), checkpointInterval, length, demand: () => 8_000n }
   const world = worldOf("led", { parameters, provers: accounts.slice(0, provers), ledger, chain: { emptyBlocks: Duration.seconds(10) } })
   return Effect.provide(Layer.merge(world, layerNetwork()))
 }
@@ -146,6 +146,16 @@ describe("ST-12, OC-6: leaders and their helpers", () => {
       assert.strictEqual(Math.max(...yield* begunBy(nodes[1])), 24)
       assert.include(yield* alarmsOf(nodes[1]), "LeaderShunned")
     }).pipe(inWorld({ run: 12, length: 36 })))
+
+  virtual("a leader is blamed by its run's checkpoint, also if the run is longer than the lead", () =>
+    Effect.gen(function*() {
+      yield* bookFirstRuns(0, 1)
+      yield* (yield* MemoryNetwork).connect(() => false)
+      const nodes = yield* Effect.forEach([0, 1], (i) => startSharing(i, { blocksPerUpdate: 12 }))
+      yield* settledTo(12)
+      yield* pass(minute)
+      assert.include(yield* alarmsOf(nodes[1]), "LeaderShunned")
+    }).pipe(inWorld({ run: 12, length: 12, blockTime: 30, checkpointInterval: 12 })))
 
   virtual("a dead leader's deputy earns its run, although its final proof takes longer than its time", () =>
     Effect.gen(function*() {

@@ -5,7 +5,7 @@ import { afterRise, configured, likeBase, sampleChain, sampleSpeed, thrifty } fr
 import { chains } from "../../../bench/market/longRuns.ts"
 import { dead, seatIn } from "../../../bench/market/Surroundings.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
-import { forecast, leastGas } from "../../../src/domain/source/Sizing.ts"
+import { cheapest, forecast } from "../../../src/domain/source/Sizing.ts"
 import { provers, run, trial } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { withChangedRules } from "../../../src/rollup/config/MarketTerms.ts"
@@ -67,7 +67,7 @@ describe("the forecast of led runs", () => {
   it("names the target from which no more gas is saved, and that target gets that gas", () => {
     expect(factsOf(quiet)).toContain("a longer target 29.8 million gas a day for a new rollup with a `settleWithin` of 1 h 59 min")
     expect(factsOf({ ...quiet, settleWithin: "40 minutes" })).toContain("a longer target 29.8 million gas")
-    expect(figuresOf({ ...quiet, settleWithin: "119 minutes" }).gas).toBe(Math.round(leastGas(marketOf(settingOf(quiet)).workload).gasADay / 1e6))
+    expect(figuresOf({ ...quiet, settleWithin: "119 minutes" }).gas).toBe(Math.round(cheapest(marketOf(settingOf(quiet)).workload, 86_400_000).gasADay / 1e6))
     expect(factsOf(patient)).toContain("a longer target saves no gas")
   })
 
