@@ -68,7 +68,7 @@ export const dayLines = ({ otherProvers = 0, update }: OutlookOptions, { day }: 
     ["  updates", amount(earnings.updates)],
     ["  redundant proofs", amount(earnings.secondProofs)],
     ["  earned", amount(earnedIn(day))],
-    ["  L1 gas, less refunds", amount(-gas)],
+    ["  refunds less L1 gas", amount(-gas)],
     ["  proving", amount(-proving)]
   ]
   return [

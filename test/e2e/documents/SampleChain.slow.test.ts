@@ -18,6 +18,8 @@ const valueOf = (output, name) => new RegExp(`^ *${name}  +(.+?)(  |$)`, "m").ex
 
 const etherOf = (output, name) => parseFloat(valueOf(output, name))
 
+const dayAtTenGwei = (output) => etherOf(output, "prover fees") + 10 * etherOf(output, "L1 gas")
+
 /** The minutes of a line like `up to 1 h 22 min`. */
 const minutesOf = (output, name) => {
   const [, hours = 0, minutes] = /(?:(\d+) h )?(\d+) min/.exec(valueOf(output, name))
@@ -79,6 +81,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     expectRow("prover fees", etherOf, "prover fees")
     expectRow("L1 gas a day", etherOf, "L1 gas")
     expectRow("a day in all, at 1 gwei", etherOf, "cost a day")
+    expectRow("a day in all, at 10 gwei", dayAtTenGwei)
     expectRow("a day in all, at 100 gwei", etherOf, "cost in a spike")
     expectRow("[the worst day]", etherOf, "worst day")
     expectRow("longest settlement latency", minutesOf, "settlement latency")
@@ -105,9 +108,10 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     const computed = {
       pots: [batch, run, ...[0.6, 0.15, 0.1, 0.05].map((share) => share * run)],
       firstWeek: 7 * etherOf(configure, "cost a day"),
-      gasAtTenGwei: 10 * etherOf(configure, "L1 gas"),
-      // The bond above which `register` wants consent, the example of a day's gas, and the defaults of `prover.json`.
-      others: [1, 5, 4, 0.01, 0.1, 0.05]
+      atTenGwei: [configure, printed.quiet, printed.patient].map(dayAtTenGwei),
+      // The bond above which `register` wants consent, the examples of a day's gas and of a worker's cost,
+      // and the defaults of `prover.json`.
+      others: [1, 5, 4, 0.002, 0.01, 0.1, 0.05]
     }
     const known = [...amountsIn(Object.values(printed).join("\n")).map(Number), ...Object.values(computed).flat()]
     const guides = "docs/{start/{faq,how-it-works},prover/{join,money},rollup/{costs,deployment}}.md"

@@ -110,9 +110,10 @@ it("the timeline of a gas spike", async () => {
   const [{ update: cheap }, { update: dear }] = [runs[1], runs[3]]
   const waiting = runs.filter(({ checkpoint }) => checkpoint > 2 * hour && checkpoint < 4 * hour)
   expect([waiting.length, outcome.shortRefunds]).toEqual([6, 0])
+  expect(waiting.filter(({ update }) => update.submitter !== update.leader)).toEqual([])
+  expect(Number(cheap.gas) / Number(cheap.refund)).toBeCloseTo(1, 1)
   expectPhrases(page, [
-    `| ${clock(cheap.second)} | At 1 gwei, ${cheap.submitter} pays ${ether(cheap.gas)}`,
-    `the fund refunds ${ether(cheap.refund)}`,
+    `| ${clock(cheap.second)} | At 1 gwei, the fund refunds ${cheap.submitter} ${ether(cheap.refund)}`,
     `| ${clock(dear.second)} | At 50 gwei, ${dear.submitter} pays ${ether(dear.gas)}`,
     `which is ${dear.gas / dear.pay} times`,
     `The fund refunds ${ether(dear.refund)}`,
