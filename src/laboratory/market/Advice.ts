@@ -346,6 +346,10 @@ const largerReserve: Remedy = (setting, market, outcome) => {
     market.seconds / 3_600,
     (hour) => market.groups[0].costOf(market.usualTime, 3_600 * hour)
   )
+  // A reserve helps only with blocks that are underpriced, and by no more than the highest bonus.
+  const { parameters: { bonusCap, shares }, price } = market.rollup
+  const lacking = highestOf(costs) * 10_000n / BigInt(shares.leaf) - price.floor * price.target
+  if (lacking <= 0n || lacking > bonusCap) return undefined
   const reserve = rounded(market.reserve + 2n * highestOf(costs) * BigInt(Math.ceil(7_200 / market.blockTime)))
   return {
     changes: [{

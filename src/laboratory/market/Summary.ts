@@ -175,7 +175,7 @@ export const assumedRows = (answer: Answer): Rows => {
   const [checkpoint, payment] = [postingGas.checkpoint, postingGas.payment].map((gas) => threeDigits(Number(gas)))
   const sending = answer.hasRelay ? "send through a relay" : `${seesPending ? "see" : "do not see"} pending updates`
   return [
-    ["run", `${timeOf(seconds)}, seed ${seed}`],
+    ["simulated", `${timeOf(seconds)}, seed ${seed}`],
     ["provers", `${provers}, each with two L1 providers; they ${sending}`],
     ["proving", `${system}; a ${answer.sizing ? "half-full batch" : "block"} takes ${timeOf(provingTime)} and costs ${moneyOf(answer, provingCost)}`],
     ["gas of updates", gasSources(answer.fork)[gasSource]],

@@ -40,8 +40,7 @@ export interface GoneHost {
 const restartCure = "The node stops if its last control host fails. Start this host again, or another one with " +
   "`lignum node --role control`: see docs/prover/troubleshooting.md#a-host-is-down."
 
-const replacedCure = "Other hosts do its work. Start it again, unless you have retired it. " +
-  "It leaves this list after a day."
+const replacedCure = "Start it again, unless you have retired it. It leaves this list after a day."
 
 /** They stand below the verdict, which does not name them. */
 export const goneHostsOf = (cluster: Pick<Node, "hosts">): ReadonlyArray<GoneHost> => {

@@ -96,9 +96,21 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     expectRounded(rowOf("docs/rollup/alternatives.md", "L1 gas a day"), gasOf(printed.configure))
     expectRounded(rowOf("docs/rollup/alternatives.md", "the same with a million"), gasOf(printed.quiet))
     expectRounded(rowOf("README.md", "L1 gas a day"), gasOf(printed.configure).toReversed())
-    const latency = minutesOf(printed.configure, "settlement latency")
-    expectRounded(rowOf("README.md", "Longest"), [latency, latency])
-    expectRounded(rowOf("README.md", "The same if"), [minutesOf(printed.configure, "absent leader"), latency])
+    const [led, race] = [printed.configure, printed.race].map((rule) => minutesOf(rule, "settlement latency"))
+    expectRounded(rowOf("README.md", "Longest"), [led, race])
+    expectRounded(rowOf("README.md", "The same if"), [minutesOf(printed.configure, "absent leader"), race])
+  })
+
+  it("has the headline amounts of the guides", () => {
+    const twoDigits = (output, name) => `${Number(etherOf(output, name).toPrecision(2))} ETH`
+    const [day, once] = [twoDigits(printed.configure, "cost a day"), twoDigits(printed.deploy, "cost to deploy")]
+    expectPhrases("README.md", [`costs its team ${day} a day`, `costs ${twoDigits(printed.quiet, "cost a day")}.`])
+    expectPhrases("docs/start/faq.md", [`pays ${once} once`, `a bond of ${rollup.parameters.bond}`])
+    expectPhrases("docs/rollup/costs.md", [`costs ${day} a day`, `costs ${once} once`])
+    expectPhrases("docs/rollup/deployment.md", [`costs ${day} a day`, `needs ${once} to deploy`])
+    const lead = `For ${minutesOf(printed.deploy, "lead time")} minutes after the checkpoint`
+    for (const page of ["docs/start/design.md", "docs/start/how-it-works.md"]) expectPhrases(page, [lead])
+    expectPhrases("docs/start/design.md", [`have waited ${rollup.market.signalIdle}`])
   })
 
   it("has every other amount of ether that the guides state", () => {

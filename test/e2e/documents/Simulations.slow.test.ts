@@ -7,6 +7,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { formatEther } from "viem"
 import { costChart } from "../../../src/laboratory/market/PriceFigure.ts"
+import { withStableNames } from "../../../src/laboratory/market/StableNames.ts"
 import { guideShell } from "../examples/guideShell.ts"
 import { expectPhrases, expectSamples } from "./figures.ts"
 import { textOf } from "./pages.ts"
@@ -75,9 +76,8 @@ it("the timeline of a price vote", async () => {
   const costs = market.groups[0].reservationPrice(risenAt + 1) * batchGas
   const pays = market.rollup.price.floor * batchGas * 6n / 10n
   expect([raised, covered].map(({ value }) => value * Number(pays) > costs)).toEqual([false, true])
-  const took = `after ${minutes(covered.second - risenAt)} minutes`
   expectPhrases(page, [
-    took,
+    `covers their cost after ${minutes(covered.second - risenAt)} minutes`,
     `costs ${ether(costs, 2)}, and pays ${ether(pays)}`,
     `| ${clock(stalled.checkpoint)} | A checkpoint reaches L1`,
     `it has waited ${minutes(market.rollup.parameters.market.signalIdle)} minutes`,
@@ -88,7 +88,8 @@ it("the timeline of a price vote", async () => {
     `| ${clock(covered.second)} | New batches carry the whole raise`,
     `a run pays its leader ${ether(runs.find(({ begin }) => begin > covered.second).update.pay)}`
   ])
-  expectPhrases("docs/start/design.md", [took])
+  const waited = `users wait up to ${minutes(outcome.longestWait)} minutes`
+  expectPhrases("docs/start/design.md", [`raise the price ${second.multiplier} times`, waited])
   const shown = prices.filter(({ second }) => second < 5.5 * hour)
   const labels = new Map([[prices[0], "the floor"], [covered, `${second.multiplier} times`]])
   const labelled = shown.map((step) => ({ ...step, label: labels.get(step) }))
@@ -144,12 +145,19 @@ it.live("the commands of docs/rollup/simulate.md print the page's samples", () =
     const proven = `${atOneGwei("redundant proofs a day")} of a day's ${atOneGwei("updates a day")} updates`
     expectPhrases("docs/start/design.md", [proven])
     expectPhrases(guide, [`\`market.highestBaseFee\` of ${/market.highestBaseFee +"(.+)"/.exec(week)[1]}`])
-    const longest = `users wait up to ${/longest +(\S+) h/.exec(week)[1]} hours`
-    for (const each of ["README.md", "docs/rollup/costs.md"]) expectPhrases(each, [longest])
+    expect(week, "no batch is underpriced").not.toContain("reserve")
+    const { stdout: worst } = yield* run(`${expensive} --seed 2`)
+    const [least, most] = [week, worst].map((output) => Number(/longest +(\S+) h/.exec(output)[1]))
+    expectPhrases(guide, [`${most} hours in the week of \`--seed 2\``])
+    const range = `the longest wait is ${Math.round(least)} to ${Math.round(most)} hours`
+    for (const each of ["README.md", "docs/rollup/costs.md"]) expectPhrases(each, [range])
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
 it("the figure of the price gives an existing L2 users who pay, so that EIP-1559 does not run away", async () => {
   const { setting } = await played("absent-leader")
-  const { lines } = await Effect.runPromise(costChart(setting, 1))
-  expect(Math.max(...lines.find(({ label }) => label === "EIP-1559").values)).toBeLessThan(1)
+  const chart = await Effect.runPromise(costChart(setting, 1))
+  expect(Math.max(...chart.lines.find(({ label }) => label === "EIP-1559").values)).toBeLessThan(1)
+  const [{ lines }] = withStableNames({ title: "", caption: "", charts: [chart] }).charts
+  const inJson = lines.map(({ label }) => label)
+  expect(inJson.slice(-3)).toEqual(["signal", "both", "signal, late flags"])
 })

@@ -88,6 +88,7 @@ export const followGuides = Effect.gen(function*() {
     const printed = {
       quiet: await configure("quiet.json", 1e6),
       patient: await configure("patient.json", 1e6, "--settle-within", "2 hours"),
+      race: await configure("race.json", 15e6, "--strangers", "no"),
       configure: await configure("rollup.json", 15e6),
       deploy: await run("deploy", ...config, ...source),
       init: await init("usual", ["127.0.0.1", "localhost"]),
