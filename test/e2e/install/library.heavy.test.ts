@@ -1,13 +1,13 @@
 // @module-tag realtime
 /** An Effect project outside the checkout adds lignum, and pastes the README's test and the manual's programs. */
 import { assert, beforeAll, describe, it } from "@effect/vitest"
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import manifest from "../../../package.json" with { type: "json" }
 import { writeLean } from "../../../packaging/lean.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { blocksIn, textOf } from "../documents/pages.ts"
+import { blocksIn, commandsOf, textOf } from "../documents/pages.ts"
 import { expectSettlement, libraryPrograms, packClone, shellIn } from "./user.ts"
 
 const pnpmVersion = "12.31.0"
@@ -101,4 +101,16 @@ describe.each([
     it("settles real proofs, whose workers use the project's Effect", async () => {
       await expectSettlement(shell, `LIGNUM_ANVIL='${join(packageRoot, "node_modules", ".bin", "anvil")}' ${lignum}`)
     })
+})
+
+it("the README's commands run its test in an empty folder", async () => {
+  const project = join(folder, "readme")
+  const shell = shellIn(project, { programs })
+  const tarball = `lignum-lean-${manifest.version}.tgz`
+  copyFileSync(join(folder, "clone", tarball), join(project, tarball))
+  writeFileSync(join(project, "turns.test.ts"), blockOf("README.md", "ts"))
+  const { text } = blocksIn(textOf("README.md")).find((block) => block.text.includes(tarball))
+  const [install, test] = commandsOf(text)
+  await shell.run(install)
+  await shell.run(`${test} --no-color | tee log && grep -q 'Tests  1 passed' log`)
 })
