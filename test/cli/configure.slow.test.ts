@@ -264,3 +264,14 @@ it.live("a rehearsal refuses real proofs without witnesses, and wrong flags, and
     expect((yield* run(`${rehearse} --hosts 2`)).stderr).toMatch(/--hosts.*does not go with --source/)
     expect(readdirSync(folder)).not.toContain("rehearsal")
   }))
+
+it.live.skipIf(!hasScript)("in a terminal, a warning about the forecast alone does not stop a script for ever", () =>
+  Effect.gen(function*() {
+    const { command, folder, l1 } = yield* team
+    writeFileSync(`${folder}/chain.json`, JSON.stringify({ final: 300, gas: 15e6, seconds: 2 }))
+    const chain = [process.execPath, `${import.meta.dirname}/../rollup/validator/chain.mjs`, `${folder}/chain.json`]
+    const words = `${command} --l1 ${l1} --source 'command:${chain.join("\t")}' --price 1gwei --recommended ` +
+      "--settle-within 15m --verifier-gas 280000 --highest-base-fee 100gwei --first-peer prover.example:9000 " +
+      "--governor none --daily-payments none"
+    expect(yield* Effect.promise(() => inTerminal(words, { "Without an answer in a minute": "n" }))).toBe(2)
+  }))

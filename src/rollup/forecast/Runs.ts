@@ -107,7 +107,7 @@ function* paceWarnings({ market, parameters }: RollupTerms, planned: number, enc
   const takes = `a batch's proof takes ${secondsText(planned)}`
   if (planned > longestProof(lead, encodeTime)) {
     yield `${takes}, so a leader cannot finish the final proof in time, and loses its run: ` +
-      `raise ${leadName(market)} to ${spanText(toWholeMinutes(planned + encodeTime))}`
+      `make the proof faster, or raise ${leadName(market)} to ${spanText(toWholeMinutes(planned + encodeTime))}`
   } else if (planned > Duration.toMillis(market?.leaderProofTime ?? Duration.infinity)) {
     const seconds = Math.ceil(leaderProofTimeFor(planned, lead, encodeTime) / 1_000)
     yield `${takes}, which is more than \`market.leaderProofTime\`, so only the fastest provers book runs: ` +

@@ -15,7 +15,8 @@ it.each([["x64", "amd64"], ["arm64", "arm64"]])("the flake names only locked pac
 })
 
 it("each package has a hash, and needs no install script, because the flake only unpacks it", () => {
-  assert.isEmpty(placesWhere(({ integrity }) => !integrity?.startsWith("sha512-")))
+  const foreign = placesWhere(({ integrity, link, resolved }) => !integrity?.startsWith("sha512-") || link || resolved)
+  assert.isEmpty(foreign, "the flake fetches packages by name and version, so install these from the registry")
   const denied = Object.keys(manifest.allowScripts).filter((name) => manifest.allowScripts[name] === false)
   assert.sameMembers(placesWhere((entry) => entry.hasInstallScript), denied.map((name) => `node_modules/${name}`))
 })

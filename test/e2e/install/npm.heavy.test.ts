@@ -102,7 +102,8 @@ describe("an install", () => {
 
     it("`npm ci` in a clone prints at most ten lines, and still shows an error", async () => {
       const shell = newShell()
-      assert.isAtMost(Number(await shell.run(`git clone --quiet '${clone}' own && cd own && npm ci 2>&1 | wc -l`)), 10)
+      const install = "env -u npm_config_audit -u npm_config_fund -u npm_config_loglevel npm ci 2>&1"
+      assert.isAtMost(Number(await shell.run(`git clone --quiet '${clone}' own && cd own && ${install} | wc -l`)), 10)
       const { stderr } = await shell.attempt("cd own && rm package-lock.json && npm ci")
       assert.match(stderr, /npm error .* can only install with an existing package-lock\.json/)
     })
