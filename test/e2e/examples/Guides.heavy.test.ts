@@ -23,7 +23,7 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   const deployment = yield* readJoinFile(joinFile)
   const { url } = deployment.l1
   const guide = ["docs/prover/join.md", "docs/prover/maintenance.md"].map(textOf).join("\n")
-    .replace("https://l1-spare.example", url.replace("127.0.0.1", "localhost")).replaceAll("https://l1.example", url)
+    .replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost")).replaceAll("https://l1.example", url)
   const { commands: [init, price, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
 

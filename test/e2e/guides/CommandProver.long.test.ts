@@ -79,7 +79,7 @@ const followGuide = Effect.gen(function*() {
   const sent = ["join.json", "keys", "poseidon2.py", "prove.py"]
   for (const name of sent) cpSync(join(team, name), join(folder, name), { recursive: true })
   yield* enter(folder)
-  const guide = textOf("docs/prover/join.md").replace("https://l1-spare.example", url.replace("127.0.0.1", "localhost"))
+  const guide = textOf("docs/prover/join.md").replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost"))
     .replaceAll("https://l1.example", url)
   const scripts = blocksIn(guide).filter(({ language }) => language === "sh")
   const [[check, init], price, register, [node], watch, ...rest] = scripts.map(({ text }) => commandsOf(text))
