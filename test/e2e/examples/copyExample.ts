@@ -14,6 +14,8 @@ export interface ExampleOptions {
   readonly ports: ReadonlyArray<number>
   /** Other words to replace in its commands and configurations. */
   readonly changes: Readonly<Record<string, string>>
+  /** Replaces the README, for a test that runs only some of its commands. */
+  readonly guide?: string
 }
 
 /** Copies an example until the scope closes. */
@@ -29,7 +31,7 @@ export const copyExample = Effect.fnUntraced(function*(options: ExampleOptions) 
   for (const name of options.files.filter((file) => /\.(json|sh)$/.test(file))) writeFileSync(join(folder, name), changed(name))
 
   return {
-    ...(yield* guideShell(changed("README.md"), folder)),
+    ...(yield* guideShell(options.guide ?? changed("README.md"), folder)),
     at: (name: string) => join(folder, name),
     /** What the copy serves at its ports. */
     urls: ports.map((port) => `http://127.0.0.1:${port}`)

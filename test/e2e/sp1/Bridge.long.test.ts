@@ -24,11 +24,11 @@ const patiently = { within: "10 minutes" }
 
 /** Starts the bridge, and returns its folder and the user's clients. */
 const startBridge = Effect.gen(function*() {
-  const { at, commands: [, start], said, start: keep } = yield* copyExample({ folder: "ether-bridge", files, ports: [8545], changes: {} })
+  const { at, said, start } = yield* copyExample({ folder: "ether-bridge", files, ports: [8545], changes: {}, guide: "" })
   mkdirSync(at("bin"))
   symlinkSync(buildGeth(), at("bin/geth"))
   symlinkSync(buildGo("prover", "./prover"), at("bin/prover"))
-  yield* keep(`${start} --l1-port 0 --l2-port 0`)
+  yield* start("node start.ts --l1-port 0 --l2-port 0")
   yield* until("the bridge runs", () => said().includes("The bridge runs"), patiently)
   const file = JSON.parse(readFileSync(at("data/bridge.json"), "utf8"))
   const account = privateKeyToAccount(readFileSync(at("data/user.key"), "utf8").trim())
