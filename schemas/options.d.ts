@@ -221,7 +221,7 @@ export type NodeFields = {
     readonly revertUnproven?: boolean
   }
   readonly flagging?: {
-    /** Vote on L1 for a higher price if prices do not cover this cost in wei per prover gas. */
+    /** Vote for a higher price if pay does not cover this cost in wei per prover gas. */
     readonly provingCost?: string | bigint
     /** Demand this margin over that cost, in wei per prover gas. Default: "0". */
     readonly minMargin?: string | bigint

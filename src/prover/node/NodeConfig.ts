@@ -166,7 +166,7 @@ export const SettlingConfig = Schema.Struct({
 export const usualFlagAfter = Duration.minutes(5)
 
 export const FlaggingConfig = Schema.Struct({
-  provingCost: field("Vote on L1 for a higher price if prices do not cover this cost in wei per prover gas", amount),
+  provingCost: field("Vote for a higher price if pay does not cover this cost in wei per prover gas", amount),
   minMargin: field("Demand this margin over that cost, in wei per prover gas", defaulting(amount, 0n)),
   flagAfter: field("Vote after the margin has been too small for this long", defaulting(FiniteDuration, usualFlagAfter))
 })
