@@ -26,7 +26,7 @@ pub fn official() -> Hash {
 pub fn find(wanted: &Hash) -> Result<PathBuf> {
     let usual = || std::env::home_dir().unwrap_or_default().join(".sp1/circuits/groth16/v6.1.0");
     let folder = std::env::var_os("SP1_CIRCUIT").map_or_else(usual, PathBuf::from);
-    let remedy = "A proof for L1 needs the Groth16 circuit. Set SP1_CIRCUIT to its folder";
+    let remedy = "A final proof needs the Groth16 circuit. Set SP1_CIRCUIT to its folder";
     for name in ["groth16_vk.bin", "groth16_pk.bin", "groth16_circuit.bin"] {
         ensure!(folder.join(name).is_file(), "{} has no {name}. {remedy}", folder.display());
     }

@@ -78,7 +78,7 @@ pub fn of(keys: &KeyFolder, start: &Start) -> Result<Box<dyn Prover>> {
     }
     // A host without the circuit can still prove blocks and merges.
     if let Some(Err(reason)) = keys.circuit.filter(|_| is_local).as_ref().map(circuit::find) {
-        eprintln!("this host cannot make a proof for L1: {reason:#}");
+        eprintln!("this host cannot make a final proof: {reason:#}");
     }
     let Some(&choice) = chosen.first() else { return Ok(verifier(keys)) };
     match keys.circuit {
@@ -117,7 +117,7 @@ impl Prover for Quick {
     }
 
     fn verify(&self, proof: &[u8], _: &ProgramKey, public_values: &[u8]) -> Result<()> {
-        ensure!(proof == Self::proof(public_values), "it is not the stand-in for this statement");
+        ensure!(proof == Self::proof(public_values), "it is not the mock proof of this statement");
         Ok(())
     }
 }
