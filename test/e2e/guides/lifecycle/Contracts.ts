@@ -17,6 +17,8 @@ export class Contracts {
   fund = (address) => this.client.setBalance({ address, value: parseEther("10000") })
 
   async send(account, { data, to }) {
+    // Unlike L1, anvil lets blocks share a timestamp, and no revert can be announced in its checkpoint's second.
+    await this.client.increaseTime({ seconds: 1 })
     const hash = await this.client.sendTransaction({ account, chain: null, data, to, gasPrice: parseGwei("2") })
     assert.equal((await this.client.waitForTransactionReceipt({ hash })).status, "success")
   }
