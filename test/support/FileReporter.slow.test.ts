@@ -34,10 +34,11 @@ const others = {
   both: tagged(`${hangs}; ${isWrong}`),
   defect: tagged(`it.live("dies", () => Effect.die(new Error("broken")))`),
   passing: tagged(`it("passes", () => {})`),
+  skipping: tagged(`it("skips", ({ skip }) => skip(true, "There is no rain."))`),
   untagged: imports + hangs
 }
 
-it.live("only a time-out in real time earns a second try", () =>
+it.live("only a time-out in real time earns a second try, and a skip keeps its reason", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
     const files = { ...earning, ...others }
@@ -51,7 +52,8 @@ it.live("only a time-out in real time earns a second try", () =>
     spawnSync(process.execPath, ["node_modules/.bin/vitest", "run", reporter], { cwd: folder, env })
     const outcomes = JSON.parse(readFileSync(join(folder, "report.json"), "utf8"))
     const namesWhere = (holds) => outcomes.filter(holds).map(({ name }) => name.replace(".test.ts", "")).sort()
-    expect(namesWhere(({ failures }) => failures.length === 0)).toEqual(["passing"])
+    expect(namesWhere(({ failures }) => failures.length === 0)).toEqual(["passing", "skipping"])
     expect(namesWhere(({ earnsSecondTry }) => earnsSecondTry)).toEqual(Object.keys(earning).sort())
     expect(namesWhere(({ earnsSecondTry }) => !earnsSecondTry)).toEqual(Object.keys(others).sort())
+    expect(outcomes.flatMap(({ missing }) => missing)).toContain("There is no rain.")
   }))

@@ -99,7 +99,9 @@ export default class FileReporter implements Reporter {
   }
 
   onTestCaseResult: Reporter["onTestCaseResult"] = (test) => {
-    if (test.result().state !== "failed") return
+    const result = test.result()
+    if (result.state === "skipped" && result.note) this.#missing.add(result.note)
+    if (result.state !== "failed") return
     this.#note(test.module)
     this.#write()
   }

@@ -8,7 +8,7 @@ import { childrenOf, commandOf, isRunning } from "./processes.ts"
 const hasPs = spawnSync("ps", ["-p", String(process.pid)]).status === 0
 
 it.for([...new Set([process.platform, "darwin"])])("sees a child as on %s", async (platform, test) => {
-  test.skip(platform !== "linux" && !hasPs, "needs ps")
+  test.skip(platform !== "linux" && !hasPs, "ps is not installed, so the way to find processes on macOS is not tested")
   const child = spawn(process.execPath, ["-e", "console.log(); process.stdin.resume()"], { env: { MARK: "seen" } })
   test.onTestFinished(() => void child.kill())
   await once(child.stdout, "data")
