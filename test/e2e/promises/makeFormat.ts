@@ -7,6 +7,7 @@
  *     npx node test/e2e/promises/makeFormat.ts 3 1622caf2
  *     npx node test/e2e/promises/makeFormat.ts 3/0.8.0 d24dee84
  *     npx node test/e2e/promises/makeFormat.ts 3/0.9.0 1464653f
+ *     npx node test/e2e/promises/makeFormat.ts 3/0.10.0 fc5d78a4
  *
  * Run it for each release that has a new format, and before an update of Effect, which owns the cluster's tables.
  * All keys and secrets in the result are a devnet's.

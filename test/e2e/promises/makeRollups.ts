@@ -9,6 +9,7 @@
  *     npx node test/e2e/promises/makeRollups.ts 3 6c81eb69 pending proposed
  *     npx node test/e2e/promises/makeRollups.ts 3 d24dee84 allowance
  *     npx node test/e2e/promises/makeRollups.ts 3 1464653f allowance-0.9.0
+ *     npx node test/e2e/promises/makeRollups.ts 3 fc5d78a4 allowance-0.10.0 sequencer-0.10.0 recommended
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Exit, Schema, Scope } from "effect"
@@ -50,7 +51,7 @@ const checkpointed = (view, number) =>
   until(`L1 has checkpoint ${number}`, view.present, { holds: ({ beyond }) => beyond.at(-1)?.checkpoint.number === number })
 
 /** Four blocks have checkpoints, a fifth has none, and the input 8 waits. */
-const saveSequencer = Effect.fnUntraced(function*(checkout) {
+const saveSequencer = Effect.fnUntraced(function*(checkout, name) {
   const stage = yield* prepare(checkout)
   const { at, configure, ledger, library, lignum } = stage
   configure({
@@ -68,7 +69,7 @@ const saveSequencer = Effect.fnUntraced(function*(checkout) {
     yield* checkpointed(view, 4)
     yield* until("block 5 is made", present, { holds: ({ header }) => header.number === 5 })
   }))
-  yield* saveRollup(format, "sequencer", stage)
+  yield* saveRollup(format, name, stage)
 })
 
 const withSource = {
@@ -315,6 +316,18 @@ const saveProposed = Effect.fnUntraced(function*(checkout) {
   yield* saveRollup(format, "proposed", stage)
 })
 
+/** A rollup for a chain like the manual's, as `configure --recommended` writes it. */
+const saveRecommended = Effect.fnUntraced(function*(checkout) {
+  const stage = yield* prepare(checkout)
+  const { at, l1, ledger, lignum, setChain, source } = stage
+  writeFileSync(at("validator.json"), yield* lignum("validator create --key-file validator.key --url", ledger))
+  setChain({ final: 3_000, gas: 15_000_000, seconds: 2 })
+  const answers = ["--l1", l1, "--source", `command:${source}`, "--price", "0.001 gwei", "--governor", team.address]
+  yield* lignum("configure validator.json --recommended", ...answers)
+  yield* lignum("deploy --config rollup.json --source", `command:${source}`)
+  yield* saveRollup(format, "recommended", stage)
+})
+
 /** One run has settled an update. The team has then changed the checkpoints' interval from 2 to 3. */
 const saveRehearsal = Effect.fnUntraced(function*(checkout) {
   const stage = yield* prepare(checkout)
@@ -336,7 +349,10 @@ const folders = {
   pending: savePending,
   proposed: saveProposed,
   allowance: saveAllowance,
-  "allowance-0.9.0": saveAllowance
+  "allowance-0.9.0": saveAllowance,
+  "allowance-0.10.0": saveAllowance,
+  "sequencer-0.10.0": saveSequencer,
+  recommended: saveRecommended
 }
 
 runMain(

@@ -52,6 +52,11 @@ export const openStage = Effect.fnUntraced(function*(l1State) {
   if (l1State !== undefined) writeFileSync(state, l1State)
   const { url: l1 } = yield* Anvil.start({ port: 0, chainId: 31_337, state })
   const [port] = yield* freePorts(1)
+  // The source's command must not read half a file.
+  const setChain = (chain) => {
+    writeFileSync(join(outside, "next.json"), JSON.stringify(chain))
+    renameSync(join(outside, "next.json"), join(outside, "chain.json"))
+  }
   return {
     folder,
     l1,
@@ -60,11 +65,8 @@ export const openStage = Effect.fnUntraced(function*(l1State) {
     ledger: `http://127.0.0.1:${port}`,
     chain: createTestClient({ mode: "anvil", transport: http(l1) }).extend(publicActions),
     source: `"${process.execPath}" "${join(packageRoot, "test/rollup/validator/chain.mjs")}" "${join(outside, "chain.json")}"`,
-    // The source's command must not read half a file.
-    setHeight: (final, usage = undefined, pause = undefined) => {
-      writeFileSync(join(outside, "next.json"), JSON.stringify({ final, pause, usage }))
-      renameSync(join(outside, "next.json"), join(outside, "chain.json"))
-    },
+    setChain,
+    setHeight: (final, usage = undefined, pause = undefined) => setChain({ final, pause, usage }),
     addKeys: (checkout) => cpSync(join(checkout, "examples/cometbft/keys"), join(folder, "keys"), { recursive: true })
   }
 })
