@@ -12,7 +12,7 @@
 import { type SeededRandom, seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
 import { allKnowing, blockStream, lagsOf, quantile } from "./BlockStream.ts"
 import { mergingQueue } from "./MergingQueue.ts"
-import { type BlockToProve, mergeTime, race, type RaceOptions } from "./RaceModel.ts"
+import { type BlockToProve, mergeTime, race } from "./RaceModel.ts"
 import type { Bar, BenchOptions } from "./Report.ts"
 
 export interface FleetProver {
@@ -27,7 +27,6 @@ export interface Fleet {
   readonly blocks: ReadonlyArray<BlockToProve>
   /** The blocks of an update, if proofs are merged. */
   readonly mergeUpTo?: number
-  readonly planners?: RaceOptions["planners"]
 }
 
 /** Of the lags until a block can be settled, in seconds. */
@@ -98,7 +97,7 @@ const summaryOf = (blocks: ReadonlyArray<BlockToProve>, provenAt: ReadonlyArray<
  *
  * @param stated the milliseconds that the manifest states for a proof
  */
-export const playFleet = ({ blocks, mergeUpTo = 0, planners, provers, seed }: Fleet, stated?: number): Outcome => {
+export const playFleet = ({ blocks, mergeUpTo = 0, provers, seed }: Fleet, stated?: number): Outcome => {
   const workers = workersOf(provers)
   const awaited = mergeUpTo === 0 ? blocks : blocks.filter((_, i) => (i + 1) % mergeUpTo === 0)
   const queueOf = (some: ReadonlyArray<number>) => mergeUpTo === 0 ? allKnowing(blocks, some)[1]! : mergingQueue(blocks, some, mergeUpTo)
@@ -106,7 +105,7 @@ export const playFleet = ({ blocks, mergeUpTo = 0, planners, provers, seed }: Fl
   const bestFor = (figure: keyof Lags): Lags => queues.reduce((best, one) => one[figure] < best[figure] ? one : best)
   const speeds = provers.map(({ speed }) => speed)
   const capacities = provers.map(({ capacity }) => capacity)
-  const result = race({ seed, strategy: "rendezvous", blocks, mergeUpTo, capacities, speeds, stated, planners })
+  const result = race({ seed, strategy: "rendezvous", blocks, mergeUpTo, capacities, speeds, stated })
   const lags = summaryOf(awaited, mergeUpTo === 0 ? result.provenAt : result.wholeAt)
   const wasted = sum(result.wastedBy.filter((_, i) => speeds[i]! >= usefulPart * workers[0]!))
   return {

@@ -13,7 +13,6 @@ import {
   nameConfiguration,
   namesNode,
   readConfiguration,
-  splitJoin,
   type Configuration
 } from "./support/configuration.ts"
 import { asFields, isJoining, type Joining, joining, settingsOf } from "./support/joining.ts"
@@ -56,16 +55,15 @@ const withHostFlags = Effect.fnUntraced(function*(fields: Configuration["fields"
 const load = <A>(code: () => Promise<A>): Effect.Effect<A, never, Scope.Scope> => Effect.tap(Effect.promise(code), useLittleMemory)
 
 /** Starts the node or host, which runs until the scope closes. */
-const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configuration & Omit<Joining, "join" | "data">) {
-  const { database, fields: { data = Option.none(), ...others } } = splitJoin(fields)
-  const host = { ...flags, join: database }
+const start = Effect.fnUntraced(function*({ config, fields, ...flags }: Configuration & Omit<Joining, "data">) {
+  const { data = Option.none(), ...others } = fields
   const isConfigured = Option.isSome(fileOf({ config, fields })) || namesNode({ config, fields })
-  if (Option.isSome(database) || Option.isSome(flags.joinFile) || (isJoining(host) && !isConfigured)) {
+  if (Option.isSome(flags.joinFile) || (isJoining(flags) && !isConfigured)) {
     if (Option.isSome(config) || Object.values(others).some(Option.isSome)) {
       return yield* new HostUnfit({ reason: "a host that joins an operator takes its configuration from there: omit --config and its fields" })
     }
     yield* warnOfIgnored("a host that joins", setVariables(), "it takes its settings from the database and from its flags")
-    const settings = yield* settingsOf({ ...host, data })
+    const settings = yield* settingsOf({ ...flags, data })
     yield* boundStop(settings.drainWithin)
     const { joinOperator } = yield* load(() => import("../prover/cluster/OperatorHost.ts"))
     return yield* joinOperator(settings)

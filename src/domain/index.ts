@@ -1,13 +1,11 @@
 /**
- * `lignum/domain`: blocks, checkpoints, certificates and proofs, with their hashes and encodings.
+ * `lignum/domain`: blocks, checkpoints and proofs, with the hashes that a rollup's own code needs.
  */
-export * from "./Amount.ts"
-export * from "./Block.ts"
-export * from "./BlockWitness.ts"
-export * from "./Checkpoint.ts"
-export { MarketRules, noMarketRules } from "./contracts/MarketRules.ts"
-export * from "./contracts/ProtocolParameters.ts"
+export { BlockNumber, ProverGas, ProverPrice, sumOf, Wei } from "./Amount.ts"
+export { BlockRef, Header } from "./Block.ts"
+export { BlockWitness } from "./BlockWitness.ts"
+export { CertifiedCheckpoint, Checkpoint } from "./Checkpoint.ts"
 export { type SettlementCost, settlementCost } from "./fees/SettlementCost.ts"
-export * from "./Hash.ts"
-export * from "./Proof.ts"
-export * from "./QuorumCertificate.ts"
+export { Address, BlockHash, Bytes32, fieldOrder, type FourChildren, HexBytes, poseidon2, poseidon2Node, StateRoot, toAddress, toHex32 } from "./Hash.ts"
+export { Leaf, Proof, Statement } from "./Proof.ts"
+export { type ValidatorKeyPair, validatorKeyPairFrom } from "./QuorumCertificate.ts"

@@ -81,7 +81,10 @@ describe("lignum node", () => {
       const said = async (...flags) => (await lignumHere(["node", "--config", config, ...flags])).stderr
       expect(await said("--workers", "2", "--keys", join(folder, "none"))).toMatch(/none\/manifest\.json/)
       expect(await said("--workers", "2", "--proving-workers", "3")).toMatch(/two flags set `proving\.workers`/)
-      expect(await said("--join", "postgres://127.0.0.1:9/lignum")).toMatch(/omit --config/)
+      expect(await said("--database-file", "database.url")).toMatch(/omit --config/)
+      const url = "postgres://me:SECRET@127.0.0.1:9/lignum"
+      expect(await said("--join", url)).toMatch(/^(?!.*SECRET).*process list.*--database-file FILE/s)
+      expect(await said("--cluster-database", url)).toMatch(/process list.*--cluster-database FILE/)
     }))
 
   it("names the validators in its alarm about the ledger, if the rollup has a source", () =>

@@ -23,7 +23,7 @@ import { layerSqlite } from "../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../src/prover/store/SqliteDatabase.ts"
 import * as SqlStore from "../../src/prover/store/SqlStore.ts"
 import { Store } from "../../src/prover/store/Store.ts"
-import { freshDatabase, Postgres } from "../support/postgres.ts"
+import { databaseFlags, freshDatabase, Postgres } from "../support/postgres.ts"
 import { alice, headers, witnesses } from "../proofs/fixture.ts"
 import { strangersProof } from "../prover/roles/model.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
@@ -172,7 +172,7 @@ describe("lignum jobs", () => {
       Effect.gen(function*() {
         const url = yield* freshDatabase
         const { bad } = yield* filledAt(PostgresDatabase.layer(url))
-        const listed = yield* Effect.promise(() => run("list", "--join", Redacted.value(url), "--state", "quarantined", "--json"))
+        const listed = yield* Effect.promise(() => run("list", ...databaseFlags(url, folder), "--state", "quarantined", "--json"))
         assert.deepStrictEqual((lastLine(listed) as { jobs: ReadonlyArray<{ id: string }> }).jobs.map(({ id }) => id), [bad])
         const file = join(folder, "database.url")
         writeFileSync(file, Redacted.value(url), { mode: 0o600 })
@@ -195,7 +195,7 @@ describe("lignum jobs", () => {
   it("wrong use ends with exit code 2 and a sentence with the way out", () =>
     inFolder(async (folder, config) => {
       await refused(["list"], 2, /fields are missing/, /name its file with --config/)
-      await refused(["list", "--config", config, "--join", "postgres://nowhere"], 2, /say whose jobs/)
+      await refused(["list", "--config", config, "--database-file", "database.url"], 2, /say whose jobs/)
       await refused(["list", "--config", config], 2, /node\.db/, /does not exist/)
       await filledNode(folder)
       await refused(["show", "block:7", "--config", config], 2, /no job block:7/, /jobs list/)
@@ -207,7 +207,7 @@ describe("lignum jobs", () => {
       await refused(["list", "--config", config, "--state", "asleep"], 2, /state/)
       await refused(["list", "--config", config, "--most", "0"], 2, /most/)
       await refused(["show", "--config", config], 2, /job/)
-      await refused(["list", "--join", "postgres://me@127.0.0.1:9/none"], 1, /127\.0\.0\.1|refused|database/)
+      await refused(["list", ...databaseFlags("postgres://me@127.0.0.1:9/none", folder)], 1, /127\.0\.0\.1|refused|database/)
       const file = join(folder, "url")
       writeFileSync(file, "postgres://127.0.0.1:9/none", { mode: 0o644 })
       await refused(["list", "--join-file", file], 2, /other users may read/, /chmod 600/)

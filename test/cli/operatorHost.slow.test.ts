@@ -5,9 +5,12 @@ import { Effect, Redacted, Schedule } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { onTestFinished } from "vitest"
 import { complete } from "../../src/platform/config/ConfigurationFields.ts"
-import { freshDatabase, Postgres } from "../support/postgres.ts"
+import { databaseFlags, freshDatabase, Postgres } from "../support/postgres.ts"
 import { lignum, lignumHere } from "./lignum.ts"
 import { inFolder } from "./nodeProcess.ts"
+import { useFolder } from "../support/files.ts"
+
+const { at } = useFolder()
 
 it("an operator's host says that L1 does not answer, also to `lignum status`, and stops cleanly meanwhile", () =>
   inFolder((_, config) =>
@@ -30,7 +33,7 @@ it("an operator's host says that L1 does not answer, also to `lignum status`, an
   ))
 
 it("an attached host that waits for its database stops when its input closes", { timeout: 120_000 }, async () => {
-  const { ended, killAll } = lignum(["node", "--attached", "--join", "postgres://me@127.0.0.1:9/lignum"])
+  const { ended, killAll } = lignum(["node", "--attached", ...databaseFlags("postgres://me@127.0.0.1:9/lignum", at("."))])
   onTestFinished(killAll)
   assert.strictEqual((await ended).code, 0)
 })

@@ -4,7 +4,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { PgClient } from "@effect/sql-pg"
 import { Context, Effect, FileSystem, Layer, Redacted, type Scope } from "effect"
-import { chmodSync } from "node:fs"
+import { chmodSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
 import { type PostgresServer, startPostgres } from "../../src/devnet/PostgresServer.ts"
 
 /** The server that the tests of a file share. */
@@ -32,3 +33,10 @@ export const freshDatabase: Effect.Effect<Redacted.Redacted<string>, never, Post
   its.pathname = `/${name}`
   return Redacted.make(its.href)
 }).pipe(Effect.scoped, Effect.orDie)
+
+/** The flags that name a database, whose URL this writes into a private file in `folder`. */
+export const databaseFlags = (url: Redacted.Redacted<string> | string, folder: string): Array<string> => {
+  const file = join(folder, "named-database.url")
+  writeFileSync(file, typeof url === "string" ? url : Redacted.value(url), { mode: 0o600 })
+  return ["--database-file", file]
+}

@@ -7,7 +7,6 @@ import { existsSync } from "node:fs"
 import { ConfigFlags, flagNameOf } from "../../prover/node/ConfigFlags.ts"
 import { lacksSecretFile, type NodeConfig, nodeFields, readNodeConfig, readSources } from "../../prover/node/NodeConfig.ts"
 import { type Field, isSwitch, valueAt } from "../../platform/config/ConfigurationFields.ts"
-import { isDatabaseUrl } from "../../prover/store/DatabaseUrl.ts"
 import * as Shared from "./sharedFlags.ts"
 import { urlList } from "./urlFlags.ts"
 
@@ -49,8 +48,7 @@ export const configurationOrOperator = {
   fields: {
     ...configuration.fields,
     // `node` and `jobs replay` have a `--keys` that needs no configuration.
-    "proving.keys": Flag.String("proving-keys").pipe(Flag.withHidden, Flag.optional),
-    join: Shared.join.pipe(Flag.withDescription("Rollup's join.json. A postgres:// URL here works like --database-file"), Flag.optional)
+    "proving.keys": Flag.String("proving-keys").pipe(Flag.withHidden, Flag.optional)
   },
   joinFile: Flag.String("database-file").pipe(
     Flag.withAlias("join-file"),
@@ -78,10 +76,6 @@ export const namesNode = ({ fields }: Configuration): boolean =>
 /** The configuration file: that of `--config`, or else the usual one in the working directory, if nothing else names a node. */
 export const fileOf = (flags: Configuration): Option.Option<string> =>
   Option.orElse(flags.config, () => !namesNode(flags) && existsSync(usualFile) ? Option.some(usualFile) : Option.none())
-
-/** Splits `--join`, which may name an operator's database instead of a rollup's `join.json`. */
-export const splitJoin = ({ join = Option.none(), ...fields }: Configuration["fields"]) =>
-  Option.exists(join, isDatabaseUrl) ? { database: join, fields } : { database: Option.none<string>(), fields: { join, ...fields } }
 
 /** Whether a value is a URL with more than a host, or stands in the place of a secret's file. */
 const mayBeSecret = (field: Field, text: string): boolean =>

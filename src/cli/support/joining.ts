@@ -1,7 +1,7 @@
 /**
  * Flags of a host that joins an operator. They replace a configuration file.
  */
-import { Duration, Effect, Option, Record, Redacted, Schema } from "effect"
+import { Duration, Effect, Option, Record, Schema } from "effect"
 import { Flag } from "effect/cli"
 import { hostname } from "node:os"
 import { resolve } from "node:path"
@@ -20,7 +20,7 @@ const isPlace = Schema.makeFilter((text: string) =>
   Number(placePattern.exec(text)?.[2] ?? Number.POSITIVE_INFINITY) <= 65_535 || "an address like 0.0.0.0:4600, where port 0 picks a free one"
 )
 
-/** Flags of a joining host, beside `--join`, `--database-file` and `--data`. Beside a configuration, each sets its field. */
+/** Flags of a joining host, beside `--database-file` and `--data`. Beside a configuration, each sets its field. */
 export const joining = {
   role: Flag.Literals("role", ["prover", "control"]).pipe(
     Flag.withDescription("Role of this host: prover or control; repeatable (default: prover)"),
@@ -62,8 +62,6 @@ export const joining = {
 
 /** The parsed flags. Those that were not given are `None`. */
 export interface Joining {
-  /** The operator's database, postgres://…. */
-  readonly join: Option.Option<string>
   readonly joinFile: Option.Option<string>
   readonly role: ReadonlyArray<"prover" | "control">
   readonly name: Option.Option<string>
@@ -91,7 +89,7 @@ export const isJoining = ({ keys, role, ...flags }: Omit<Joining, "data">): bool
   keys.length + role.length > 0 || Object.values(flags).some((flag) => Option.isSome<unknown>(flag))
 
 /** The fields of a node's configuration that the flags stand for, as texts. */
-export const asFields = (flags: Omit<Joining, "join" | "joinFile" | "data">): Readonly<Record<string, string>> => {
+export const asFields = (flags: Omit<Joining, "joinFile" | "data">): Readonly<Record<string, string>> => {
   const list = (entries: ReadonlyArray<string>) => entries.length === 0 ? Option.none() : Option.some(JSON.stringify(entries))
   const listen = Option.map(flags.listen, placeOf)
   return Record.getSomes({
@@ -111,11 +109,8 @@ export const asFields = (flags: Omit<Joining, "join" | "joinFile" | "data">): Re
 
 /** Turns the flags into the host's settings. */
 export const settingsOf = Effect.fnUntraced(function*(given: Joining) {
-  const { join, joinFile } = given
-  if (Option.isSome(join) && Option.isSome(joinFile)) return yield* unfit("--join and --database-file both name the operator's database: give only one of them")
-  const database = Option.isSome(join)
-    ? Redacted.make(join.value)
-    : Option.isSome(joinFile)
+  const { joinFile } = given
+  const database = Option.isSome(joinFile)
     ? yield* readDatabaseFile(resolve(joinFile.value))
     : yield* unfit("no database given: pass --database-file to join an operator, or --config to run a separate node")
   const [folder = devnetKeysDirectory, ...folders] = given.keys

@@ -1,14 +1,14 @@
 /**
  * Finds the state that `lignum status` shows: at a node's API, or through a cluster's database.
  */
-import { Effect, Layer, Option, Redacted, type Scope, Stream } from "effect"
+import { Effect, Layer, Option, type Redacted, type Scope, Stream } from "effect"
 import { valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { NodeSilent } from "../../prover/api/ApiClient.ts"
 import type { NodeState } from "../../prover/api/NodeState.ts"
 import { merged, readDatabaseUrl } from "../../prover/node/NodeConfig.ts"
 import { readDatabaseFile } from "../../prover/store/DatabaseUrl.ts"
-import { configurationOrOperator, readConfigurationSources, splitJoin } from "./configuration.ts"
+import { configurationOrOperator, readConfigurationSources } from "./configuration.ts"
 import { askNode, type Given, namedUrl, runningNode } from "./runningNode.ts"
 
 export const watchedNode = { ...runningNode, databaseFile: configurationOrOperator.joinFile }
@@ -47,11 +47,11 @@ const isSilent = (error: unknown): boolean => error instanceof NodeSilent
 
 /** A cluster's API on this machine comes first, because it also answers while the database is down. */
 export const watchNode = Effect.fnUntraced(function*({ databaseFile, ...given }: Selection) {
-  const { database } = splitJoin(given.fields)
-  const named = Option.isSome(databaseFile) ? yield* readDatabaseFile(databaseFile.value) : Option.getOrUndefined(Option.map(database, Redacted.make))
-  if (named !== undefined) {
-    if ([given.config, given.url, database, databaseFile].filter(Option.isSome).length === 1) return throughDatabase(named)
-    return yield* new ConfigurationUnusable({ path: "--database-file", reason: "--config, --url or --join names a node too: give only one" })
+  if (Option.isSome(databaseFile)) {
+    const named = yield* readDatabaseFile(databaseFile.value)
+    if (Option.isNone(given.config) && Option.isNone(given.url)) return throughDatabase(named)
+    const reason = "--config or --url names a node too: give only one"
+    return yield* new ConfigurationUnusable({ path: "--database-file", reason })
   }
   const url = yield* configuredDatabase(given)
   if (url === undefined) return (yield* askNode(given)) satisfies Watched

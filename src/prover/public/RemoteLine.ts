@@ -85,7 +85,7 @@ export const openLine = Effect.fnUntraced(function*(
 
   // Later, another secret may mean that another process has the address of a host that is gone.
   const reach = patiently(attempt(calls.hello(), notAnswered), patience)
-  // An older node lacks the second group, which must not concern a tool that does not use it.
+  // Only a tool that reads history opens the second line.
   const history = Effect.fnUntraced(function*(question: Parameters<PublicCalls["history"]>[0]) {
     const line = yield* connect("public-v2")
     const second = yield* Effect.provideService(RpcClient.make(HistoryRpcs), RpcClient.Protocol, line)

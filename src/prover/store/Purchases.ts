@@ -10,7 +10,7 @@
  *   another host has bought meanwhile.
  * - A service that charges and gives no proofs cannot use up the budget, because lost purchases pause the buying.
  *
- * The tables have migrations of their own, and exist only if the operator buys. So earlier versions still open the store.
+ * The tables have migrations of their own, and exist only if the operator buys.
  */
 import { Context, Effect, Layer, Option } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"

@@ -41,7 +41,7 @@ const countApprovals = Effect.fnUntraced(
   }
 )
 
-/** `post` carries the revert out, too. This is for a team whose `post` is down or of an earlier version. */
+/** `post` carries the revert out, too. This is for a team whose `post` is down. */
 const completeRevert = Effect.fnUntraced(function*(rollup: RollupFiles & Sender, { generation, tip }: EarlyRevert): L1Step<void> {
   const registry = yield* readRegistry(rollup)
   const unsettled = yield* readUnsettled(registry)

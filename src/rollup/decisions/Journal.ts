@@ -1,6 +1,6 @@
 /**
  * `successors.json` records where the contracts of each upgrade were created. So `propose` creates none of them twice,
- * and checks find their creations. `join.json` has no such field, because nodes of earlier versions would refuse it.
+ * and checks find their creations.
  */
 import { Effect, FileSystem, type PlatformError, Schema } from "effect"
 import { dirname, resolve } from "node:path"

@@ -24,7 +24,6 @@ const askValidators = Effect.fnUntraced(function*(urls: ReadonlyArray<string>, t
   const settled = batches.find((batch) => batch !== undefined)?.height
   const final = Math.max(...offers.flatMap(({ finalHeight }) => finalHeight ?? []))
   if (settled !== undefined && final > settled) return `the chain's final blocks ${settled + 1} to ${final} are not settled`
-  // A validator of version 0.4.0 tells only its closed batches.
   if (offers.some(({ newest = 0 }) => newest > tip)) return `the batches after ${tip} are not settled`
   return settled === undefined || final < settled ? null : undefined
 })

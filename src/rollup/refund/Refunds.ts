@@ -2,7 +2,6 @@
  * Finds the refund of each verifier for a new state update (RW-11): as the team states it, or else as L1 charges it.
  */
 import { Effect } from "effect"
-import { assumedFork, presentFork } from "../../chains/l1/PresentFork.ts"
 import { type DeploymentFailed, expect } from "../../chains/l1/contracts/DeploymentFailed.ts"
 import type { SystemLimits } from "../../domain/BuiltInSystems.ts"
 import { hasFund, type RefundGas, rulesOf } from "../../domain/contracts/MarketRules.ts"
@@ -10,7 +9,7 @@ import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts
 import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { amsterdamDayOn, forkGas, type L1Fork } from "../../domain/fees/ForkGas.ts"
 import { expectedGas, gasOfUpdate, type GasTerms, statedGas, type UpdateGas } from "../../domain/fees/ReceiptGas.ts"
-import { hasBookings, withProofGas } from "../../domain/fees/ReceiptGas.ts"
+import { withProofGas } from "../../domain/fees/ReceiptGas.ts"
 import type { Trial } from "../../domain/fees/RefundCover.ts"
 import { refundFor } from "../../domain/fees/RefundSizing.ts"
 import { gasCap } from "../../domain/outbox/TransactionSize.ts"
@@ -116,17 +115,11 @@ const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean
   })
 }
 
+/** The refund of each verifier, for `parameters.market.refunds`. Empty if the rollup has no settlement fund. */
 export const refundsUnder = (options: RefundOptions, present: L1Fork): Effect.Effect<ReadonlyArray<Refund>> => {
   const systems = hasFund(options.parameters) ? options.systems : []
   const checked = (refund: Refund): Refund => checkedAgainstFork(checkedAgainstCap(refund), options, present)
   return Effect.forEach(systems, (system, i) => Effect.map(refundOf(options, system, i === 0, present), checked))
-}
-
-/** The refund of each verifier, for `parameters.market.refunds`. Empty if the rollup has no settlement fund. */
-export const measureRefunds = (options: RefundOptions): Effect.Effect<ReadonlyArray<Refund>> => {
-  const { gas, parameters, systems } = options
-  const needsL1 = hasFund(parameters) && (gas === undefined || systems.length > 1 || hasBookings(rulesOf(parameters)))
-  return Effect.flatMap(needsL1 ? presentFork(options) : Effect.succeed(assumedFork), ({ fork }) => refundsUnder(options, fork))
 }
 
 export const explainOrigin = ({ fork, origin }: Refund): string => fork === undefined ? origin : `${origin} for ${fork}`

@@ -64,22 +64,15 @@ const repeating = (ask: Ask): Ask => {
   return (answer, request) => repeats.of(ask(answer, request), usualLimit)
 }
 
-/** An older program may use these names for its own ends. So an offer counts only if it is `true`, and a number if it is whole. */
 const Final = Schema.Struct({
   height: Height,
-  hash: Schema.optionalKey(Schema.Unknown),
-  parts: Schema.optionalKey(Schema.Unknown),
-  usage: Schema.optionalKey(Schema.Unknown),
-  tracers: Schema.optionalKey(Schema.Unknown),
-  head: Schema.optionalKey(Schema.Unknown),
-  gasLimit: Schema.optionalKey(Schema.Unknown)
+  hash: Schema.optionalKey(Bytes32),
+  parts: Schema.optionalKey(Schema.Boolean),
+  usage: Schema.optionalKey(Schema.Boolean),
+  tracers: Schema.optionalKey(Schema.Boolean),
+  head: Schema.optionalKey(Height),
+  gasLimit: Schema.optionalKey(Height)
 })
-const isHeight = Schema.is(Height)
-const unusableHead = "the source's command states a `head` that is no block number, so lignum ignores it, and cannot tell " +
-  "when the chain's finality stops. Write it as a number without quotes, like `height`"
-const isHash = Schema.is(Bytes32)
-const unusableHash = "the source's command answers \"final\" with a `hash` that is no block hash, so lignum ignores it, and " +
-  "goes by the height alone. Write it as 0x and 64 hexadecimal digits"
 const Found = Schema.Struct({ part: Schema.NullOr(HexBytes) })
 const Counted = Schema.Struct({ usage: Usage })
 const Written = Schema.Struct({ file: Schema.Boolean })
@@ -103,14 +96,7 @@ export const commandSource = Effect.fnUntraced(function*(
   // A third, because strangers ask for parts.
   const askForPart = yield* converse(command, limits, usualLimit)
   let stated: typeof Final.Type | undefined
-  let newest: number | undefined
-  const warnOfHead = yield* Effect.cached(Effect.logWarning(unusableHead))
-  const warnOfHash = yield* Effect.cached(Effect.logWarning(unusableHash))
-  const askFinal = Effect.tap(ask(Final, { request: "final" }), (final) => {
-    const { head, height } = stated = final
-    newest = isHeight(head) ? Math.max(head, height) : height
-    return head === undefined || isHeight(head) ? Effect.void : warnOfHead
-  })
+  const askFinal = Effect.map(ask(Final, { request: "final" }), (final) => stated = final)
   const finalHeight = Effect.map(askFinal, ({ height }) => height)
   const offers = Effect.map(Effect.suspend(() => stated === undefined ? finalHeight : Effect.void), () => stated!)
   /** A program may take an unknown request for another one, or end on it. */
@@ -123,14 +109,10 @@ export const commandSource = Effect.fnUntraced(function*(
   const unreadable = ({ message }: Error): SourceFault => down(`the command's witness cannot be read: ${message}`)
   return {
     finalHeight,
-    final: Effect.flatMap(askFinal, ({ hash: written, height }) => {
-      const hash = typeof written === "string" ? written.toLowerCase() : written
-      if (isHash(hash)) return Effect.succeed({ height, anchor: { hash, height } })
-      return Effect.as(hash === undefined ? Effect.void : warnOfHash, undefined)
-    }),
+    final: Effect.map(askFinal, ({ hash, height }) => hash && { height, anchor: { hash, height } }),
     // Each caller has just asked for the final height, and one answer states both.
-    head: Effect.map(offers, () => ({ height: newest! })),
-    gasLimit: Effect.map(offers, ({ gasLimit }) => isHeight(gasLimit) ? gasLimit : undefined),
+    head: Effect.map(offers, ({ head = 0, height }) => ({ height: Math.max(head, height) })),
+    gasLimit: Effect.map(offers, ({ gasLimit }) => gasLimit),
     usage: Effect.fnUntraced(function*({ hash, height }, counters) {
       yield* expectOffer("usage")
       return (yield* ask(Counted, { request: "usage", height, hash, counters })).usage

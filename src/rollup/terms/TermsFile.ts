@@ -1,6 +1,6 @@
 /**
  * `terms.json`: the changes of a rollup's terms. It is no part of `join.json`, because provers take each price from its
- * header, and older nodes refuse a field that they do not know.
+ * header.
  */
 import { Effect, FileSystem, Schema } from "effect"
 import { dirname, resolve } from "node:path"

@@ -1,5 +1,5 @@
 /**
- * Finds the wait that a team has promised. An older `join.json` does not get that field, because older nodes refuse it.
+ * Finds the wait that a team has promised. If `join.json` lacks it, the `rollup.json` beside it may state it.
  */
 import { type Duration, Effect, Equal, type FileSystem, Schema, type Scope } from "effect"
 import { dirname, resolve } from "node:path"

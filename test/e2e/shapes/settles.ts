@@ -1,7 +1,7 @@
 /** The kinds of proof systems, and how a node settles an update with one. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert } from "@effect/vitest"
-import { Effect, Redacted } from "effect"
+import { Effect } from "effect"
 import { readdirSync } from "node:fs"
 import { join } from "node:path"
 import { withFile } from "../../../bench/rig/LargeWitness.ts"
@@ -12,6 +12,7 @@ import { DevnetLedgerConfig } from "../../../src/devnet/ledger/DevnetLedgerConfi
 import { devnetKeysDirectory } from "../../../src/proofs/keys/CircuitManifest.ts"
 import { payments } from "./payments.ts"
 import { bundledMain } from "../../support/command.ts"
+import { databaseFlags } from "../../support/postgres.ts"
 
 const lignum = bundledMain()
 const withFiles = (block: number) => withFile(String(block), 20_000_000)
@@ -45,7 +46,7 @@ export const settles = Effect.fnUntraced(
     const host = !onSeveralHosts ? node : yield* startProcess({
       name: "second",
       main,
-      flags: ["--join", Redacted.value(node.database), "--name", "second", "--data", data, "--keys", rig.keys],
+      flags: [...databaseFlags(node.database, rig.folder), "--name", "second", "--data", data, "--keys", rig.keys],
       variables: setup === undefined ? {} : { CRS_PATH: setup },
       logFile: `${data}.log`,
       nodeFlags: []

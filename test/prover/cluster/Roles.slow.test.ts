@@ -29,10 +29,13 @@ import * as PostgresDatabase from "../../../src/prover/store/PostgresDatabase.ts
 import { RoleLeases } from "../../../src/prover/store/RoleLeases.ts"
 import { exportTraces } from "../../../src/platform/telemetry/TraceExport.ts"
 import { lignum } from "../../cli/lignum.ts"
-import { freshDatabase, Postgres } from "../../support/postgres.ts"
+import { databaseFlags, freshDatabase, Postgres } from "../../support/postgres.ts"
 import { startReceiver } from "../../platform/telemetry/receiver.ts"
 import { loopback, quietly, secret } from "./hosts.ts"
 import { type ModelHost, startModelHost } from "./modelHost.ts"
+import { useFolder } from "../../support/files.ts"
+
+const { at } = useFolder()
 
 // Each test takes seconds. A hang must not cost the usual quarter of an hour.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 })
@@ -196,12 +199,13 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("an o
         assert.strictEqual(code, 2, stderr)
         for (const word of words) assert.match(stderr, word)
       })
-      const early = yield* Effect.promise(() => lignum(["node", "--join", url]).ended)
+      const named = databaseFlags(url, at("."))
+      const early = yield* Effect.promise(() => lignum(["node", ...named]).ended)
       assert.strictEqual(early.code, 1)
       assert.match(early.stderr, /no configuration for an operator.*--config FILE/)
       yield* refused([], /--join/, /--config/)
       const decided = yield* config
       yield* Effect.provide(SharedConfig.publish(decided), PostgresDatabase.layer(Redacted.make(url)))
-      yield* refused(["--join", url, "--role", "control"], /--l1-key/, new RegExp(decided.account))
+      yield* refused([...named, "--role", "control"], /--l1-key/, new RegExp(decided.account))
     }))
 })

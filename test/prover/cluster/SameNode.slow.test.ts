@@ -283,7 +283,7 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
       // On another machine, nothing listens at the API's port.
       const elsewhere = { data: "elsewhere", api: { port: (yield* freePorts(1))[0] }, cluster: { database: "database.url" } }
       yield* fs.writeFileString(config, JSON.stringify(elsewhere))
-      for (const flags of [["--database-file", file], ["--join", Redacted.value(database)], ["--config", config]]) {
+      for (const flags of [["--database-file", file], ["--config", config]]) {
         const { stderr, stdout } = yield* status(...flags)
         assert.match(stdout, /[●!] second +control/, stderr)
       }

@@ -1,13 +1,13 @@
 import { Effect } from "effect"
 import { expect, it } from "vitest"
 import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
-import { measureRefunds, refundsUnder } from "../../../src/rollup/refund/Refunds.ts"
+import { refundsUnder } from "../../../src/rollup/refund/Refunds.ts"
 
 const parameters = { market: { refundMaxBaseFee: 10n ** 11n, updateBlocks: 8, minPot: 0n } }
 
 const warningAbout = (gas, system = builtInSystems.groth16) => {
   const options = { parameters, systems: [system], checkpointInterval: 4, gas }
-  return Effect.runSync(measureRefunds(options))[0].warning
+  return Effect.runSync(refundsUnder(options, "Osaka"))[0].warning
 }
 
 it("RW-11: stated gas gets a warning if it does not cover an update, or fits no transaction", () => {

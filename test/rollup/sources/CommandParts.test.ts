@@ -1,7 +1,7 @@
 // @module-tag realtime
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, it } from "@effect/vitest"
-import { Effect, Logger, Option, Stream } from "effect"
+import { Effect, Option, Stream } from "effect"
 import { existsSync, mkdtempSync } from "node:fs"
 import { join } from "node:path"
 import { keccak256 } from "viem/utils"
@@ -28,7 +28,7 @@ live("a program that offers parts serves those that have the wanted hash", funct
 })
 
 live("a program that offers no parts never gets the request", function*() {
-  for (const parts of [undefined, 3]) {
+  for (const parts of [undefined, false]) {
     const source = yield* sourceWith({ height: 1, parts }, "exit 1")
     assert.include((yield* Effect.flip(source.part(hash))).reason, `lacks "parts": true`)
     assert.strictEqual(yield* source.finalHeight, 1)
@@ -58,24 +58,26 @@ live("a lookup that hangs holds up no other request", function*() {
 })
 
 live("a program may state its head with its final block, and gets no further request for it", function*() {
-  for (const [head, height] of [[9, 9], [undefined, 5], [2, 5], ["0xabc", 5], [{ number: 9 }, 5]]) {
+  for (const [head, height] of [[9, 9], [undefined, 5], [2, 5]]) {
     assert.deepStrictEqual(yield* (yield* sourceWith({ height: 5, head }, "exit 1")).head, { height })
   }
 })
 
-live("a head that is no block number gets one warning", function*() {
-  for (const [head, count] of [["9", 1], [-1, 1], [9, 0], [undefined, 0]]) {
-    const said = []
-    const source = yield* sourceWith({ height: 5, head }, "exit 1")
-    const logger = Logger.layer([Logger.make(({ message }) => said.push(String(message)))])
-    yield* Effect.provide(Effect.replicateEffect(source.finalHeight, 2), logger)
-    assert.lengthOf(said.filter((line) => line.includes("`head` that is no block number")), count)
-  }
+live("an answer with a malformed field fails, and names the field", function*() {
+  const fields = { hash: "sha256", head: -1, gasLimit: "many", parts: 3, usage: {}, tracers: [] }
+  yield* Effect.forEach(
+    Object.entries(fields),
+    Effect.fnUntraced(function*([name, value]) {
+      const source = yield* sourceWith({ height: 5, [name]: value }, "exit 1")
+      assert.include((yield* Effect.flip(source.finalHeight)).reason, `${name}:`)
+    }),
+    { concurrency: "unbounded" }
+  )
 })
 
-live("a program may name its final block by hash, and an older one may mean something else by that field", function*() {
+live("a program may name its final block by hash", function*() {
   const anchor = { height: 1, hash }
-  for (const [stated, wanted] of [[hash, anchor], [`0x${hash.slice(2).toUpperCase()}`, anchor], [undefined], ["sha256"], [7]]) {
+  for (const [stated, wanted] of [[hash, anchor], [`0x${hash.slice(2).toUpperCase()}`, anchor], [undefined]]) {
     assert.deepStrictEqual((yield* (yield* sourceWith({ height: 1, hash: stated }, "exit")).final)?.anchor, wanted)
   }
 })

@@ -118,7 +118,7 @@ export class Twins {
     return trusted.toSorted((left, right) => rank(left) < rank(right) ? -1 : 1).slice(0, most.witnesses)
   }
 
-  /** A peer of an earlier version refuses the protocol, which is no fault. */
+  /** A peer that refuses the protocol is not blamed. */
   #swapStamps(connection: Connection): Effect.Effect<void> {
     const { key } = this.#ports
     return Effect.gen({ self: this }, function*() {
