@@ -2,22 +2,22 @@
  * `lignum decide`: sends the sum of the validators' approvals to L1.
  */
 import { Effect, type FileSystem } from "effect"
-import { Argument, Command, Flag, type Prompt } from "effect/cli"
+import { Argument, Command, Flag } from "effect/cli"
 import { openSigner } from "../chains/l1/account/Signer.ts"
 import { AmountWithUnit } from "../domain/Ether.ts"
 import { Address } from "../domain/Hash.ts"
 import * as Decide from "../rollup/decisions/Decide.ts"
-import { type GoOn, installNamed } from "../rollup/decisions/Install.ts"
+import { type GoOn, installNamed, notInstalled } from "../rollup/decisions/Install.ts"
 import { refuse } from "../rollup/decisions/Proposal.ts"
 import { type RollupFiles, withTeamAccount } from "../rollup/decisions/RollupFiles.ts"
 import type { Sender } from "../rollup/decisions/Sending.ts"
 import { openRollup, rollupFlags } from "./support/deciding.ts"
-import { mayGoOn } from "./support/goOn.ts"
+import { expectYes } from "./support/goOn.ts"
 import { typedFlag } from "./support/typedFlag.ts"
 import { withSentences } from "./support/log.ts"
 import * as Shared from "./support/sharedFlags.ts"
 
-type Deciding = Effect.fn.Return<void, Error, FileSystem.FileSystem | Prompt.Environment>
+type Deciding = Effect.fn.Return<void, Error, FileSystem.FileSystem>
 
 const optional = <A>(flag: Flag.Flag<A>, description: string): Flag.Flag<A | undefined> =>
   flag.pipe(Flag.withDescription(description), Flag.withDefault(undefined))
@@ -30,6 +30,7 @@ export const decide = Command.make(
       Argument.atLeast(0)
     ),
     install: optional(typedFlag("install", Address), "Install this named successor, without the files of its decision"),
+    yes: optional(typedFlag("yes", Address), "Install this successor also with unsettled blocks, or a disabled verifier's keys"),
     ...rollupFlags,
     keyFile: optional(Flag.withAlias(Shared.l1KeyFile, "key-file"), "Key of the L1 account that pays the gas (default: that of --config)"),
     passwordFile: optional(Shared.l1PasswordFile, "File with the password of --l1-key-file"),
@@ -39,12 +40,12 @@ export const decide = Command.make(
     ),
     replacePending: Shared.replacePending("Replace a stuck transaction of --l1-key-file's account")
   },
-  Effect.fn(function*({ approvals, install, keyFile, maxFeePerGas, passwordFile, replacePending, ...flags }): Deciding {
+  Effect.fn(function*({ approvals, install, keyFile, maxFeePerGas, passwordFile, replacePending, yes, ...flags }): Deciding {
     if ((approvals.length === 0) === (install === undefined)) {
       return yield* refuse("pass either the files of a decision, or --install with the address that `lignum watch` shows")
     }
-    const terminal = yield* Effect.context<Prompt.Environment>()
-    const goOn: GoOn = (question) => Effect.provideContext(mayGoOn(question), terminal)
+    // The flag names the successor, so that a forgotten one in a script consents to no later decision.
+    const goOn: GoOn = (text, successor) => expectYes({ text, otherwise: notInstalled, flag: `--yes ${successor}` }, { yes: yes === successor })
     const carryOut = (rollup: RollupFiles & Sender): Effect.Effect<void, Error, FileSystem.FileSystem> => {
       return install === undefined ? Decide.decide(rollup, approvals, goOn) : installNamed(rollup, install, goOn)
     }

@@ -83,7 +83,7 @@ describe("a prover's account", () => {
       // A thief of the node's key cannot take what it earns, once another address is named for it.
       const [cold, thief] = [toAddress(`0x${"c0".repeat(20)}`), toAddress(`0x${"bad0".repeat(10)}`)]
       payTo(cold)
-      assert.match((yield* run("register")).stdout, new RegExp(`was registered already\nL1 pays out its rewards to ${cold}`))
+      assert.match((yield* run("register", "--yes")).stdout, new RegExp(`was registered already\nL1 pays out its rewards to ${cold}`))
       assert.deepInclude(lastLine(yield* run("register", "--json")), { paid: "0", earnings: cold })
       // If the configuration does not name it, the prover's account was meant, and somebody else may have changed it.
       payTo(undefined)

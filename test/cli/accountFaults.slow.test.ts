@@ -47,10 +47,13 @@ const serveProvider = async (answer: RequestListener) => {
 }
 
 describe("commands about a prover's money", () => {
-  operator("RW-5: `register` warns of a payee with ether, but without code or a transaction", async ({ chain, run }) => {
+  operator("RW-5: `register` needs consent for a payee with ether, but without code or a transaction", async ({ chain, run }) => {
     await chain.setBalance({ address: cold, value: 1n })
     const unused = await run("register", "--l1-earnings", cold)
     assert.match(unused.stderr, /nothing is deployed, and which has never sent a transaction.*Safe on another chain/)
+    assert.match(unused.stderr, /nothing was sent.*add --yes/)
+    assert.include((await run("register", "--l1-earnings", cold, "--json")).stderr, "add --yes")
+    assert.notInclude((await run("balance")).stdout, cold)
     await chain.setNonce({ address: cold, nonce: 1 })
     const used = await run("register", "--l1-earnings", cold)
     assert.include(used.stderr, `${cold} of l1.earnings is a single key`)
@@ -74,7 +77,7 @@ describe("commands about a prover's money", () => {
     assert.notInclude((await run("balance", "--account", cold)).stdout, "next:")
 
     await chain.setBalance({ address, value: parseEther("2") })
-    await run("register", "--l1-earnings", cold)
+    await run("register", "--l1-earnings", cold, "--yes")
     assert.include((await run("register")).stderr, `L1 pays them out to ${cold}`)
     await run("leave")
     assert.include((await run("register")).stderr, "First run `lignum withdraw`")

@@ -12,7 +12,7 @@ describe.skipIf(!hasScript)("lignum init in a terminal (needs the program `scrip
   it("asks about the command, the cost of proving and a large budget", async () => {
     enterOperatorFolder(commandManifest)
     const code = await converse("--highest-base-fee 100gwei", {
-      "Do you trust it": "y",
+      "Do you trust it": `yes${enter}`,
       "Your cost for each prover gas": `"2 gwei"${enter}`,
       "Your limit for a day (empty: 280 ETH)": `3 ETH${enter}`,
       "New password": enter

@@ -2,11 +2,12 @@
  * What `lignum init` asks in a terminal. Without one, a question takes its default, or fails with the flag to use.
  */
 import { Console, Effect, Redacted, Result, Schema, type Scope } from "effect"
-import { Prompt, TerminalCapabilities } from "effect/cli"
+import { Prompt } from "effect/cli"
 import { exactEther, parseAmount } from "../../domain/Ether.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
+import { canAsk, mayGoOn } from "../support/goOn.ts"
 
 export class InitStopped extends Schema.TaggedError<InitStopped>()("InitStopped", { reason: Schema.String }) {
   override get message(): string {
@@ -22,9 +23,16 @@ export type ScopedStep<A> = Effect.fn.Return<A, Error, Prompt.Environment | Scop
 
 /** Returns undefined without a terminal. Ctrl-C stops `init`: taking it for an empty answer would write a plain key. */
 export const ask = Effect.fnUntraced(function*<A>(prompt: Prompt.Prompt<A>, explanation?: string): Step<A | undefined> {
-  if (!(yield* TerminalCapabilities.TerminalCapabilities).canPrompt) return undefined
+  if (!(yield* canAsk)) return undefined
   if (explanation !== undefined) yield* Console.log(explanation)
   return yield* Effect.mapError(Prompt.run(prompt), () => new InitStopped({ reason: "a question got no answer" }))
+})
+
+/** Whether a person types yes. */
+export const agrees = Effect.fnUntraced(function*(explanation: string, question: string): Step<boolean> {
+  if (!(yield* canAsk)) return false
+  yield* Console.log(explanation)
+  return yield* mayGoOn(question)
 })
 
 /** A question shows its example in quotes, and people type those, too. */
@@ -76,8 +84,7 @@ export const askForTrust = Effect.fnUntraced(function*(
   folders: ReadonlyArray<string>,
   commands: ReadonlyArray<string>
 ): Step<void> {
-  const question = Prompt.Confirm({ message: "Do you trust it, and may the node run it?", initial: false })
-  if (yield* ask(question, commands.join("\n"))) return
+  if (yield* agrees(commands.join("\n"), "Do you trust it, and may the node run it?")) return
   const flags = shellCommand(...folders.flatMap((folder) => ["--keys", folder]))
   return yield* new InitStopped({ reason: `${commands.join("\n")} If you trust it, add ${flags}` })
 })

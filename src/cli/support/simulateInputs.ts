@@ -67,7 +67,7 @@ export const scenarioOf = Effect.fnUntraced(function*(given: Inputs) {
   return isStated ? scenario : yield* fittedToFees(scenario)
 })
 
-/** Warns of doubtful files. Scripts depend on such files, so the run goes on unless a person declines. */
+/** Warns of doubtful files. A simulation risks nothing, so only a person is asked. */
 export const confirmInputs = Effect.fnUntraced(function*({ read, warnings }: Study, mayAsk: boolean) {
   for (const warning of warnings) yield* Console.error(plainText(`WARN ${warning}`))
   if (warnings.length === 0 || !mayAsk || !(yield* canAsk)) return

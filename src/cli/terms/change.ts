@@ -8,11 +8,11 @@ import { firstRulesOf, Price, TermChange, termsAt } from "../../domain/source/Te
 import { changeWarnings } from "../../rollup/config/Incentives.ts"
 import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
 import { rateCap, rateWarnings } from "../../rollup/sources/RateCap.ts"
-import { nextChange, warningsOf } from "../../rollup/terms/NextChange.ts"
+import { nextChange, suggestsWrongUnit, warningsOf } from "../../rollup/terms/NextChange.ts"
 import { chooseSchedule } from "../../rollup/terms/ScheduleChoice.ts"
 import { readPlan, surveyTerms } from "../../rollup/terms/Survey.ts"
 import { writeTermsFile } from "../../rollup/terms/TermsFile.ts"
-import { mayGoOn } from "../support/goOn.ts"
+import { expectYes, yesFlag } from "../support/goOn.ts"
 import { toStderr } from "../support/log.ts"
 import { json, print, printLines } from "../support/output.ts"
 import { rollupFile } from "../support/rollupFile.ts"
@@ -59,13 +59,14 @@ const flags = {
     Flag.withDefault(false)
   ),
   dryRun: Shared.dryRun("Show the change, and write nothing"),
+  yes: yesFlag("Accept a price that moves over a hundredfold"),
   json
 }
 
 export const termsChange = Command.make(
   "change",
   flags,
-  Effect.fn(function*({ config, dryRun, json: asJson, values, ...when }) {
+  Effect.fn(function*({ config, dryRun, json: asJson, values, yes, ...when }) {
     if (Object.values(values).every((value) => value === undefined)) {
       return yield* new TermsUnchanged({ reason: "name a new --price, --ceiling, --block-gas, --block-time or --schedule" })
     }
@@ -92,8 +93,10 @@ export const termsChange = Command.make(
     const costADayWei = forecast?.cost ?? null
     const result = { file: path, written: !dryRun, change: termsJson(change), costADayWei, kept: kept.json, warnings }
     if (dryRun) return yield* print(asJson, result, ["This was a dry run, which has written nothing."])
-    if (warnings.length > 0 && !asJson && !(yield* mayGoOn("Change the terms in spite of the warnings?"))) {
-      return yield* new TermsUnchanged({ reason: "you declined" })
+    // The fees of a batch are owed for ever, once a checkpoint covers it.
+    if (suggestsWrongUnit(before.floor, change.floor)) {
+      const question = { text: "Move the price over a hundredfold?", otherwise: "the terms were not changed" }
+      yield* expectYes(question, { yes, json: asJson })
     }
     yield* writeTermsFile(path, join, [...changes, change])
     yield* print(asJson, result, [

@@ -2,32 +2,18 @@
  * `lignum validator approve`: shows what a proposal does, and signs it.
  */
 import { Console, Effect, Schema } from "effect"
-import { Command, Flag } from "effect/cli"
-import { createInterface } from "node:readline"
-import { Approval, type DecisionRefused, isRoleChange, refuse } from "../../rollup/decisions/Proposal.ts"
+import { Command } from "effect/cli"
+import { Approval, isRoleChange, refuse } from "../../rollup/decisions/Proposal.ts"
 import { approvalOf, reviewProposal } from "../../rollup/decisions/Review.ts"
 import { type FileStep, openJoin } from "../../rollup/decisions/RollupFiles.ts"
 import { readVerifierCode } from "../../rollup/creation/VerifierCode.ts"
 import { readValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
 import { builtKeys, proposalFile, readProposal } from "../support/deciding.ts"
+import { expectYes, yesFlag } from "../support/goOn.ts"
 import { toStderr, withSentences } from "../support/log.ts"
 import { withL1Client } from "../../chains/l1/L1Client.ts"
 import { requiredL1Flag } from "../support/urlFlags.ts"
 import * as Shared from "../support/sharedFlags.ts"
-
-/** Effect's prompts write to standard output, which is the approval's file here. */
-const askForConsent = Effect.callback<void, DecisionRefused>((resume) => {
-  const unsigned = (reason: string): void => resume(Effect.fail(refuse(`nothing was signed: ${reason}`)))
-  if (!process.stdin.isTTY || !process.stderr.isTTY)
-    return unsigned("there is no terminal to ask in. To sign the above, add --yes")
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  terminal.once("close", () => unsigned("the answer was not yes"))
-  terminal.question("\nSign this? Type yes: ", (answer) => {
-    if (answer.trim().toLowerCase() === "yes") resume(Effect.void)
-    terminal.close()
-  })
-  return Effect.sync(() => terminal.close())
-})
 
 export const approve = Command.make(
   "approve",
@@ -37,7 +23,7 @@ export const approve = Command.make(
     join: Shared.join,
     l1: requiredL1Flag,
     keys: builtKeys,
-    yes: Flag.Boolean("yes").pipe(Flag.withDescription("Sign without asking"), Flag.withDefault(false))
+    yes: yesFlag("Sign without asking")
   },
   Effect.fn(function*({ file, join, keyFile, keys, l1, yes }): FileStep<void> {
     const { decision, ...terms } = yield* readProposal(file)
@@ -49,7 +35,7 @@ export const approve = Command.make(
     const built = yield* Effect.forEach(keys, (folder) => readVerifierCode(folder))
     const review = reviewProposal({ ...rollup, built, validator: pair.publicKey }, proposal)
     for (const line of yield* withL1Client(review, rollup)) toStderr(line)
-    if (!yes) yield* askForConsent
+    yield* expectYes({ text: "Sign this?", otherwise: "nothing was signed" }, { yes })
     yield* Console.log(JSON.stringify(Schema.encodeSync(Approval)(approvalOf(proposal, pair))))
   }, withSentences)
 ).pipe(

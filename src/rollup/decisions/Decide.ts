@@ -17,7 +17,7 @@ import { type L1Step, recordHandOver, type RollupFiles } from "./RollupFiles.ts"
 import { isSafeFile, readSafeFile } from "./SafeFile.ts"
 import { sendDecision, type Sender, sendUnlessDone } from "./Sending.ts"
 import { readRegistry, readProgress, type Registry } from "./Progress.ts"
-import { completeSuccession, type GoOn, remind, resumeSuccession, warnOfSuccessor } from "./Install.ts"
+import { completeSuccession, type GoOn, remind, resumeSuccession, warnOfSuccessor, withoutConsent } from "./Install.ts"
 import { confirmDuringTimelock, noteTimelock } from "./Timelocks.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
 import { countOf } from "../../domain/CountText.ts"
@@ -136,7 +136,7 @@ export const decide = Effect.fn("decide")(
   function*(
     rollup: RollupFiles & Sender,
     files: ReadonlyArray<string>,
-    goOn: GoOn = () => Effect.succeed(true)
+    goOn: GoOn = withoutConsent
   ): L1Step<void> {
     const isGovernors = files.length === 1 && (yield* isSafeFile(files[0]!))
     const { approvers, proposal } = yield* Effect.tapError(

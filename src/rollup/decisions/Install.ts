@@ -19,8 +19,12 @@ import { objectionsTo } from "./SwitchOff.ts"
 import { unsettledBlocks } from "./UnsettledBlocks.ts"
 import { payOut } from "./WindDown.ts"
 
-/** Asks the operator a question after a warning. */
-export type GoOn = (question: string) => Effect.Effect<boolean>
+/** Asks a question about a successor, after a warning. It fails without consent. */
+export type GoOn = (question: string, successor: Address) => Effect.Effect<void, Error>
+
+export const notInstalled = "the successor is not installed"
+
+export const withoutConsent: GoOn = (question) => Effect.fail(refuse(`${notInstalled}: no one answered "${question}"`))
 
 /** Warns of all that speaks against installing the named successor. */
 export const warnOfSuccessor = Effect.fnUntraced(function*(rollup: RollupFiles, registry: Registry): L1Step<Objections> {
@@ -50,12 +54,15 @@ const announce = Effect.fnUntraced(
   }
 )
 
-const expectSettled = Effect.fnUntraced(function*({ deployment }: RollupFiles, inOffice: Address, goOn: GoOn): L1Step<void> {
+const expectSettled = Effect.fnUntraced(function*(
+  { deployment }: RollupFiles,
+  { inOffice, named }: Registry,
+  goOn: GoOn
+): L1Step<void> {
   const warning = yield* Effect.provide(unsettledBlocks(deployment, inOffice), layerHttp)
   if (warning === undefined) return
   yield* Effect.logWarning(warning)
-  if (yield* goOn("Wind the rollup down in spite of that?")) return
-  return yield* refuse("the wind-down is not installed, because you declined. Any other account can still install it")
+  yield* goOn("Wind the rollup down in spite of that?", named)
 })
 
 export const completeSuccession = Effect.fnUntraced(
@@ -70,11 +77,9 @@ export const completeSuccession = Effect.fnUntraced(
         return yield* refuse(`the time to install ${contract} ended at ${timeOf(dueAt + delay)}. Propose it again`)
       const objections = yield* warnOfSuccessor(rollup, registry)
       if (now < dueAt) return yield* announce(registry, ends, objections)
-      if (ends) yield* expectSettled(rollup, inOffice, goOn)
-      const isDoubtful = objections.isDisabled || objections.revivals.length > 0
-      if (isDoubtful && !(yield* goOn("Install the successor in spite of that?"))) {
-        return yield* refuse("the successor is not installed, because you declined. Any other account can still install it")
-      }
+      if (objections.isDisabled) return yield* refuse(`${notInstalled}, because it ${lacksVerifier}. Withdraw it`)
+      if (ends) yield* expectSettled(rollup, registry, goOn)
+      if (objections.revivals.length > 0) yield* goOn("Switch that verifier on again?", contract)
     }
     yield* installSuccessor(rollup, contract)
     yield* Effect.logInfo(`the successor ${contract} is active`)
@@ -107,7 +112,6 @@ export const resumeSuccession = Effect.fnUntraced(
       const { isDisabled, revivals } = yield* objectionsTo(rollup, registry, named)
       if (isDisabled || revivals.some(({ system }) => !revives.includes(system))) return yield* remind(registry)
       yield* Effect.logInfo(`that decision has replaced the files of the successor ${named}, which is due now`)
-      if (!(yield* goOn("Install the successor?"))) return yield* remind(registry)
     }
     yield* completeSuccession(rollup, successor, goOn)
   }

@@ -109,7 +109,7 @@ live(
 live("the commands wind the first revision's contracts down, and upgrade them", (its) =>
   Effect.gen(function*() {
     const { at, chain, configure, url } = its
-    const { checking, ok, pass, passDays } = commandsIn(its)
+    const { checking, json, ok, pass, passDays } = commandsIn(its)
     configure({ validators: [entries[0]] })
     const options = { ...(yield* readRollup(at("rollup.json"))).contracts, contracts, url, chainId: 31_337, account }
     yield* writeDeployment(at("addresses.json"), yield* deployContracts(options))
@@ -118,7 +118,7 @@ live("the commands wind the first revision's contracts down, and upgrade them", 
       Effect.promise(async () => {
         const { deciding, shown } = await pass(...decision)
         await passDays(7)
-        await ok(deciding)
+        await ok([...deciding, "--yes", json("proposal.json").decision.contract])
         return shown
       })
     const address = `0x${"22".repeat(20)}`

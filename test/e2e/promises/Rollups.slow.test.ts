@@ -70,8 +70,7 @@ const expectTrusted = Effect.fnUntraced(function*({ at, l1 }) {
 
 describe("format 3", () => {
   const allowances = ["allowance", "allowance-0.9.0", "allowance-0.10.0"]
-  const names = ["sequencer", "validator", "terms", "governed", "cut", "led", "booked", "pending", ...allowances,
-    "sequencer-0.10.0", "recommended"]
+  const names = ["sequencer", "validator", "terms", "governed", "cut", "led", "booked", "pending", ...allowances, "sequencer-0.10.0", "recommended"]
   for (const name of names) {
     stored(`the rollup "${name}" passes the check of its deployment`, restoreRollup(3, name, "then"), function*(stage) {
       yield* expectTrusted(stage)

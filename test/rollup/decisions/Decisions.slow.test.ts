@@ -161,7 +161,7 @@ deployed("a wind-down returns all that no prover has earned", { market }, async 
   assert.include(shown, `WARNING: on this L1, ${team} is an address at which nothing is deployed`)
   assert.match(shown, /WIND-DOWN[^]*0x2{40} gets all[^]*unproven blocks 0.01 ETH/)
   await its.passDays(7)
-  assert.match(await ok(deciding), /has a checkpoint of block 2, and has settled only up to 1[^]*never withdraw/)
+  assert.match(await its.insisting(deciding), /has a checkpoint of block 2, and has settled only up to 1[^]*never withdraw/)
   const left = await chain.getBalance(vault)
   assert.isBelow(Number(left - credit), 256)
   assert.strictEqual(await chain.getBalance({ address: team }), held - left)

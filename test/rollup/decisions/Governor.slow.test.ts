@@ -26,7 +26,7 @@ const governed = (name, fields, test) =>
       await its.ok(deciding)
       return shown
     }
-    const install = () => its.passDays(7).then(() => its.ok(deciding))
+    const install = (run = its.ok) => its.passDays(7).then(() => run(deciding))
     const isOpen = async (number) => (await its.read(await its.active(), "boundary", word(number)))[0]
     await test({ ...its, deciding, file, govern, install, isOpen, reviewing, safe: its.json("rollup.json").governor })
   })
@@ -73,7 +73,7 @@ governed("CP-5, ST-10: the Safe switches off, upgrades and winds down, and settl
 
   const credit = await its.read(its.vault, "creditOf", prover)
   assert.match(await govern("wind-down", "--to", its.safe), /WIND-DOWN[^]*bridges can open is block 1\./)
-  await install()
+  await install(its.insisting)
   assert.isAbove(Number(await its.chain.getBalance({ address: its.safe })), 0)
   assert.deepStrictEqual([await isOpen(1), await isOpen(2), await its.read(its.vault, "creditOf", prover)], [true, false, credit])
 })
@@ -97,7 +97,7 @@ governed("CP-5: stolen keys name no successor, and the Safe replaces the verifie
   await govern("hand-over")
   assert.include(await govern("upgrade", "--withdraw"), `WITHDRAWAL: the named successor ${spoiled}`)
   assert.notInclude(await govern("upgrade"), spoiled)
-  await its.install()
+  await its.install(its.insisting)
   assert.isFalse(await its.isOpen(1))
   assert.isTrue(await its.settle(1))
 })

@@ -67,6 +67,8 @@ deployed("ST-11: a governor switches off after a naming, and neither its own pos
   const after = await alarmsOf(its)
   assert.deepStrictEqual([after.SuccessorPending.severity, after.VerifiersOff.cure.includes("must install")], ["warning", true])
   await posting(its, { install: contract }, (hears) => hears("has no verifier that is on"))
+  const installing = ["decide", "--install", contract, "--yes", contract, ...its.config]
+  assert.include(await its.refused(installing), "not installed, because it has no verifier that is on")
   await its.send({ ...its.registry, functionName: "installSuccessor" })
   assert.deepStrictEqual([(await its.active()).address, await its.settle(1)], [contract, false])
 })
@@ -89,10 +91,13 @@ deployed("ST-11: validators name the same keys after a switch-off, and only thei
   const { contract } = json("proposal.json").decision
   await its.passDays(7)
   const declining = Effect.flatMap(Effect.flatMap(openConfig(at("rollup.json")), withTeamAccount), (team) => {
-    return Effect.flip(decide(team, [deciding[1]], () => Effect.succeed(false)))
+    return Effect.flip(decide(team, [deciding[1]]))
   })
   const { message } = await Effect.runPromise(Effect.provide(declining, [NodeServices.layer, Logger.layer([])]))
-  assert.deepStrictEqual([message.includes("you declined"), await its.settle(1)], [true, false])
+  assert.deepStrictEqual([message.includes("no one answered"), await its.settle(1)], [true, false])
+  for (const consent of [[], ["--yes", json("join.json").stateUpdate]]) {
+    assert.include(await its.refused([...deciding, ...consent]), `add --yes ${contract}`)
+  }
 
   const switchOn = [/--switch-on (\S+)/.exec(said)[1]]
   await posting(its, { install: contract, switchOn }, (hears) => hears(`${contract} is installed`))

@@ -55,7 +55,7 @@ deployed("ST-10: overwritten approvals still install an upgrade after a switch-o
   renameSync((await its.approve(0)).file, deciding[1])
   await ok(deciding)
   await its.passDays(7)
-  assert.include(await ok(deciding), `the successor ${contract} is active`)
+  assert.include(await its.insisting(deciding), `the successor ${contract} is active`)
 
   its.edit({ validators: [entries[0]] })
   for (const decision of [["wind-down", "--to", team], ["hand-over"]]) {
@@ -93,7 +93,7 @@ deployed("ST-10: after a later switch-off, only the printed command installs, an
   assert.match((await ok(its.checking().slice(0, -2))).replace(/\s+/g, " "), new RegExp(`${expiry}.*${command}`))
   assert.include(await refused(["decide", ...config]), "--install")
   assert.include(await refused(["decide", "--install", team, ...config]), "L1 names the successor")
-  await ok([...command.split(" "), ...config])
+  await its.insisting([...command.split(" "), ...config])
   const upgraded = json("join.json")
   assert.notDeepEqual(upgraded.rollup.parameters, old.rollup.parameters)
   // A node audits each update by the contract that paid it, whichever file it has.

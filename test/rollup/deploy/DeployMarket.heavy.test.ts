@@ -9,7 +9,6 @@ import { deployRollup } from "../../../src/rollup/deploy/DeployRollup.ts"
 import { readDeployedRollup } from "../../../src/rollup/config/DeployedRollup.ts"
 import { readFundRules } from "../../../src/rollup/posting/PostingGetters.ts"
 import { lignumHere } from "../../cli/lignum.ts"
-import { hasScript, inTerminal } from "../../cli/terminal.ts"
 import { account, live, transactions } from "../deploying.ts"
 
 const market = { highestBaseFee: "200 gwei" }
@@ -83,19 +82,6 @@ describe("lignum deploy with a market", () => {
         assert.match(checked.stdout, /^▲ .*WARNING about [^.]*the market[;.][^]*▲ the market: NO `market` SECTION/)
       })
   )
-
-  if (hasScript) {
-    live("asks in a terminal before it ignores a warning on a public chain", (its) =>
-      Effect.gen(function*() {
-        const l1 = { ...its.configuration.l1, chainId: 11_155_111, confirmations: 1 }
-        yield* Effect.promise(() => its.chain.request({ method: "anvil_setChainId", params: [l1.chainId] }))
-        its.configure({ l1, developmentKeys: true })
-        const words = `deploy --config ${its.at("rollup.json")}`
-        const answer = (key) => Effect.promise(() => inTerminal(words, { "in spite of": key }))
-        assert.deepStrictEqual([yield* answer("n"), yield* its.sent], [2, 0])
-        assert.deepStrictEqual([yield* answer("y"), yield* its.sent], [0, transactions])
-      }))
-  }
 
   live("the dry run and `doctor` name each other's highest gas price, and why it differs", (its) =>
     Effect.gen(function*() {

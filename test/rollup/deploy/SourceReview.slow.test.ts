@@ -3,7 +3,6 @@ import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { lignumHere } from "../../cli/lignum.ts"
-import { hasScript, inTerminal } from "../../cli/terminal.ts"
 import { live } from "../deploying.ts"
 
 live(
@@ -32,8 +31,6 @@ live(
         assert.include(check.stdout, text)
       }
       assert.match(deployment.stderr, /WARN `source.traffic` states 1,000 gas[^]*WARN .*covers no proof/)
-      if (!hasScript) return
-      assert.strictEqual(await inTerminal(`deploy ${words.join(" ")}`, { "in spite of": "n" }), 2)
       assert.strictEqual(await Effect.runPromise(sent), 0)
     })
 )

@@ -19,7 +19,8 @@ const restartLedger = async (network, height) => {
   await until("a checkpoint of the new chain", async () => await contracts.head() >= batch)
   await decide(network, "upgrade", "--resume-at", String(batch))
   await contracts.passTime(contracts.join.rollup.parameters.successionDelay)
-  await programs.run(sum)
+  const { contract } = JSON.parse(programs.read("upgrade.json")).decision
+  await programs.run([...sum, "--yes", contract])
   await programs.kill("prover")
   const resumed = await contracts.tip()
   assert.isAtLeast(resumed, batch)

@@ -44,7 +44,7 @@ export const accountText = (kind: AccountKind): string => {
   return kind.is === "key" ? "a single key" : "a contract that is no Safe"
 }
 
-/** A new cold wallet looks the same, so no command refuses such an address. */
+/** A new cold wallet looks the same, so a command asks about such an address, and does not refuse it. */
 export const unusedWarning = (address: Address): string =>
   `on this L1, ${address} is ${accountText({ is: "unused" })}. If it is mistyped, or a Safe on another chain, ` +
   "no one can use what it gets. Have its owner send a transaction from it on this L1 first"

@@ -109,7 +109,7 @@ export const restartLedger = async (rollup) => {
   const review = await Steps.decide(rollup, command("--resume-at", { 24: batch }))
   await Steps.confirmAtNode(rollup, review)
   await Steps.passTimelock(rollup, { settles: false })
-  await Steps.install(rollup, heading, review)
+  await Steps.install(rollup, heading, review, { hasDoubt: true })
 }
 
 export const lostRecord = async (rollup) => {

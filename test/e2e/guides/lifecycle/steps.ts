@@ -80,8 +80,9 @@ export const nameNewProgram = async (rollup, propose) => {
 export const successorIn = (review) => /(?:UPGRADE|WIND-DOWN): (0x\w{40})/.exec(review)[1]
 
 /** Installs the successor that the signers have reviewed. */
-export const install = async (rollup, heading, review) => {
-  const printed = await rollup.run("team", rollup.manual.section(heading)("lignum decide"))
+export const install = async (rollup, heading, review, { hasDoubt = false } = {}) => {
+  const consent = hasDoubt ? ` --yes ${successorIn(review)}` : ""
+  const printed = await rollup.run("team", rollup.manual.section(heading)("lignum decide") + consent)
   assert.equal(await rollup.l1.active(), successorIn(review), printed)
   rollup.handOut()
 }

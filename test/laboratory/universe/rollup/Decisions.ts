@@ -85,7 +85,7 @@ export class Decisions {
     const proposal = proposalOf(registry, yield* this.#command(draft(rollup, registry)), week)
     for (const line of yield* this.#command(reviewProposal(rollup, proposal))) this.#world.journal.write("review", line)
     const files = yield* registry.governor === zeroAddress ? this.#approve(proposal) : this.#govern(proposal, registry)
-    const deciding = this.#command(decide(rollup, files))
+    const deciding = this.#command(decide(rollup, files, () => Effect.void))
     return yield* Effect.as(deciding, deciding)
   })
 

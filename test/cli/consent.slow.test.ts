@@ -1,0 +1,70 @@
+// @module-tag realtime
+/** What `deploy` and `register` ask or refuse before a step that cannot be undone. */
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { readFileSync, writeFileSync } from "node:fs"
+import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
+import { live } from "../rollup/deploying.ts"
+import { lignumHere } from "./lignum.ts"
+import { hasScript, inTerminal } from "./terminal.ts"
+
+const governor = "0x00000000000000000000000000000000000a11ce"
+const run = (...words) => Effect.promise(() => lignumHere(words))
+
+/** Moves the setting to a public testnet, with a governor that L1 has never seen. */
+const onSepolia = Effect.fnUntraced(function*({ at, chain, configuration, configure }) {
+  const l1 = { ...configuration.l1, chainId: 11_155_111, confirmations: 1 }
+  yield* Effect.promise(() => chain.request({ method: "anvil_setChainId", params: [l1.chainId] }))
+  configure({ l1, governor, developmentKeys: true })
+  return ["deploy", "--config", at("rollup.json")]
+})
+
+live("a script deploys with an unused governor only with --yes, and a program never", (its) =>
+  Effect.gen(function*() {
+    const deploying = yield* onSepolia(its)
+    for (const more of [[], ["--json"]]) {
+      const { code, stderr } = yield* run(...deploying, ...more)
+      assert.deepStrictEqual([code, /`governor`.*add --yes/.test(stderr)], [2, true], stderr)
+    }
+    assert.include((yield* Effect.flip(deployRollup(its.at("rollup.json")))).message, "L1 does not know that address")
+    assert.strictEqual(yield* its.sent, 0)
+    for (const more of [["--dry-run"], ["--yes"], []]) assert.strictEqual((yield* run(...deploying, ...more)).code, 0)
+  }))
+
+live("a governor that has sent a transaction needs no consent", (its) =>
+  Effect.gen(function*() {
+    const deploying = yield* onSepolia(its)
+    yield* Effect.promise(() => its.chain.setNonce({ address: governor, nonce: 1 }))
+    assert.strictEqual((yield* run(...deploying)).code, 0)
+  }))
+
+if (hasScript) {
+  live("in a terminal, only the word yes consents", (its) =>
+    Effect.gen(function*() {
+      const words = (yield* onSepolia(its)).join(" ")
+      const answer = (typed) => Effect.promise(() => inTerminal(words, { "Type yes": typed }))
+      assert.deepStrictEqual([yield* answer("\r"), yield* answer("\x03"), yield* its.sent], [2, 2, 0])
+      assert.strictEqual(yield* answer("yes\r"), 0)
+    }))
+}
+
+live("`register` pays no bond to a contract that is not lignum's, also with --yes", ({ at, chain, deploy, sent, url }) =>
+  Effect.gen(function*() {
+    const { provers, vault } = yield* deploy
+    const copy = "0x00000000000000000000000000000000000b0b0b"
+    const code = yield* Effect.promise(() => chain.getCode({ address: provers }))
+    const joined = JSON.parse(readFileSync(at("join.json"), "utf8"))
+    const before = yield* sent
+    for (const [bytecode, field, cause] of [
+      [`${code}00`, "provers", "or it is another contract"],
+      [code, "provers", "the registry's prover registry is"],
+      [yield* Effect.promise(() => chain.getCode({ address: vault })), "vault", "StateUpdate's vault is"]
+    ]) {
+      yield* Effect.promise(() => chain.setCode({ address: copy, bytecode }))
+      writeFileSync(at("other.json"), JSON.stringify({ ...joined, [field]: copy }))
+      const node = ["--join", at("other.json"), "--data", at("data"), "--l1", url, "--l1-key-file", at("deployer.key")]
+      const refused = yield* run("register", ...node, "--yes")
+      assert.deepStrictEqual([refused.code, refused.stderr.includes(cause)], [2, true], refused.stderr)
+    }
+    assert.strictEqual(yield* sent, before)
+  }))
