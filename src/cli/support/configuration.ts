@@ -9,6 +9,7 @@ import { lacksSecretFile, type NodeConfig, nodeFields, readNodeConfig, readSourc
 import { type Field, isSwitch, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import * as Shared from "./sharedFlags.ts"
 import { urlList } from "./urlFlags.ts"
+import { readVariable } from "../../platform/config/Variables.ts"
 
 /** Fields whose flags the help of each command shows. `lignum config fields` lists all. */
 const usual: ReadonlyArray<string> = ["join", "data", "l1.url", "l1.keyFile"]
@@ -71,7 +72,7 @@ const identifying = nodeFields.filter(({ name }) => ["join", "data", "rollup"].i
 
 /** Whether a flag or a variable says which node is meant, so that no file is needed. */
 export const namesNode = ({ fields }: Configuration): boolean =>
-  identifying.some(({ name, variable }) => Option.isSome(fields[name] ?? Option.none()) || (process.env[variable] ?? "") !== "")
+  identifying.some(({ name, variable }) => Option.isSome(fields[name] ?? Option.none()) || readVariable(variable) !== undefined)
 
 /** The configuration file: that of `--config`, or else the usual one in the working directory, if nothing else names a node. */
 export const fileOf = (flags: Configuration): Option.Option<string> =>

@@ -3,6 +3,7 @@
  */
 import { Schema } from "effect"
 import { spanText } from "../SpanText.ts"
+import { accessCure } from "./Access.ts"
 import { kind } from "./Kind.ts"
 import { countOf } from "../CountText.ts"
 
@@ -77,7 +78,10 @@ export const validatingConditions = {
     meaning: "A validator's node of the chain does not answer, or its answers cannot be read. The validator makes no batch.",
     facts,
     message: ({ reason }) => `the chain's node is down: ${reason}`,
-    cure: () => "Start the node, and check that `--source` names it. The validator goes on by itself. " + unreadable
+    cure: ({ reason }) => {
+      const first = accessCure(reason, "`--source`") ?? "Start the node, and check that `--source` names it"
+      return `${first}. The validator goes on by itself. ${unreadable}`
+    }
   }),
   SourceBehind: kind({
     severity: "blocking",

@@ -10,7 +10,14 @@ const serviceLink = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_PROT
 const isServiceLink = ([name, value = ""]: readonly [string, string | undefined]): boolean =>
   serviceLink.test(name) || (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value))
 
+/** Docker's `--env-file` keeps the quotes around a value, which a shell removes. */
+const unquoted = (value: string): string => /^\s*(["'])((?:(?!\1).)*)\1\s*$/s.exec(value)?.[2] ?? value
+
+/** A variable's value, without quotes or spaces around it. An empty one counts as not set. */
+export const readVariable = (name: string): string | undefined => unquoted(process.env[name] ?? "").trim() || undefined
+
 /** This process's variables, without those of Kubernetes' Services. */
 export const ownVariables = (): NodeJS.ProcessEnv => {
-  return Object.fromEntries(Object.entries(process.env).filter((variable) => !isServiceLink(variable)))
+  const own = Object.entries(process.env).filter((each) => !isServiceLink(each))
+  return Object.fromEntries(own.map(([name, value = ""]) => [name, unquoted(value)]))
 }

@@ -3,6 +3,7 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { afterEach, assert, it, vi } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { readUrlVariable } from "../../../src/platform/config/UrlVariables.ts"
+import { ownVariables } from "../../../src/platform/config/Variables.ts"
 
 afterEach(() => void vi.unstubAllEnvs())
 
@@ -37,4 +38,15 @@ test("a further line that is no URL is refused by its number", function*() {
     assert.include(message, "line 4")
     assert.notInclude(message, "SECRET")
   }
+})
+
+test("quotes around a value, which Docker's --env-file keeps, are no part of it", function*() {
+  for (const quote of ["\"", "'"]) {
+    vi.stubEnv("LIGNUM_TEST_URL", `${quote}${both}${quote}\r`)
+    vi.stubEnv("LIGNUM_TEST_URL_FILE", quote + quote)
+    assert.strictEqual(yield* readUrlVariable("LIGNUM_TEST_URL"), both)
+    assert.strictEqual(ownVariables()["LIGNUM_TEST_URL"], both)
+  }
+  vi.stubEnv("LIGNUM_TEST_URL", `"./a b" "c"`)
+  assert.strictEqual(ownVariables()["LIGNUM_TEST_URL"], `"./a b" "c"`)
 })
