@@ -5,7 +5,8 @@ import { Duration, Effect, Option, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
 import { unitOf } from "../domain/BatchWords.ts"
 import { rulesOf } from "../domain/contracts/MarketRules.ts"
-import { withTipLimit } from "../domain/outbox/GasPolicy.ts"
+import { updateGasOf } from "../domain/fees/MeasuredGas.ts"
+import { lowTipAt, marketWithin } from "../domain/outbox/Bid.ts"
 import { outlookOf, type OutlookOptions, paceOf, updateCostOf } from "../domain/planning/Outlook.ts"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { LedgerSource } from "../chains/ledger/LedgerSource.ts"
@@ -18,12 +19,12 @@ import type { RollupContracts } from "../chains/l1/account/Registration.ts"
 import { accountOf } from "../chains/l1/account/Signer.ts"
 import { readL1, withL1Client } from "../chains/l1/L1Client.ts"
 import { proverGetters, readOne, registryGetters } from "../chains/l1/contracts/Getters.ts"
-import { configuration, fileOf, readConfiguration } from "./support/configuration.ts"
+import { type Configuration, configuration, fileOf, readConfiguration } from "./support/configuration.ts"
 import { explainEmptyBlocks } from "./price/emptyBlocks.ts"
 import { json, print } from "./support/output.ts"
 import { costFlags, readCosts } from "./price/costs.ts"
 import { readGas } from "./price/gas.ts"
-import { assumptionLines, dayLines, outlookLines, skippingLines } from "./price/lines.ts"
+import { assumptionLines, dayLines, type GasAssumptions, highTipLine, outlookLines, skippingLines } from "./price/lines.ts"
 import { isSmallSample, sampleHeaders } from "./price/sample.ts"
 import { findSpeed, speedFlags } from "./price/speed.ts"
 import { saveCost } from "./price/saveCost.ts"
@@ -52,6 +53,10 @@ const readMarket = Effect.fnUntraced(function*({ l1, rollup }: NodeConfig, { dep
   })
 })
 
+/** An operator may ask before it has a node. The command stores nothing, so any data folder will do. */
+const withoutNode = (given: Configuration): Configuration =>
+  Option.isSome(fileOf(given)) ? given : { ...given, fields: { ...given.fields, data: Option.some(".") } }
+
 const workersFlag = Flag.String("workers").pipe(
   Flag.withAlias("proving-workers"),
   Flag.withDescription("Proofs at once, unless the measured prover states it (default: proving.workers)"),
@@ -76,7 +81,7 @@ export const price = Command.make(
   Effect.fn(function*({ costs: statedCosts, json, otherProvers, save, speed: statedSpeed, ...given }) {
     const saveTo = save ? yield* Effect.fromOption(fileOf(given)).pipe(Effect.mapError(() => noFile)) : undefined
     const costs = yield* readCosts(statedCosts)
-    const node = yield* readConfiguration(given)
+    const node = yield* readConfiguration(withoutNode(given))
     const { rollup: { parameters }, settling } = node
     const hasBatches = yield* hasSource(node)
     const contracts = yield* contractsIn(node)
@@ -93,6 +98,9 @@ export const price = Command.make(
 
     const blockTime = (hasBatches ? paceOf(headers) : undefined) ?? Duration.toMillis(rollup.blockTime)
     const { merge, mergeWork, submission, workers, workerTime } = speed
+    const gasPrice = marketWithin(settling, market.gasPrice)
+    const lowTip = lowTipAt(settling, gasPrice.baseFee)
+    const update = updateCostOf(rollup, settling, blockTime, gasPrice, lowTip)
     const facts: OutlookOptions = {
       ...costs,
       proofTime: workerTime / workers,
@@ -104,16 +112,24 @@ export const price = Command.make(
       otherProvers: otherProvers ?? market.otherProvers,
       hasLedRuns: Boolean(rulesOf(parameters).leadTime),
       turn: { workers, window: 1_000 * parameters.redundancyWindow },
-      update: updateCostOf(rollup, settling, blockTime, withTipLimit(market.gasPrice, settling.maxPriorityFeePerGas, settling.minPriorityFeePerGas))
+      update
     }
     const outlook = outlookOf(facts)
     const { reservationPrice } = outlook
     if (saveTo !== undefined) yield* saveCost(saveTo, reservationPrice)
     const unit = unitOf(hasBatches)
     const sample = { blocks: headers.length, isSmall: isSmallSample(headers.length, blockTime) }
-    const assumed = { costPerHour: costs.costPerHour, fork: market.fork, otherProvers: facts.otherProvers, sample, workers }
+    const l1: GasAssumptions = {
+      updateGas: updateGasOf(market.settlementGas, update.blocks),
+      gasOrigin: market.gasOrigin,
+      baseFee: gasPrice.baseFee,
+      priorityFee: outlook.day.offersLowTip ? lowTip : gasPrice.priorityFee,
+      suggestedPriorityFee: gasPrice.priorityFee
+    }
+    const atHighTip = outlookOf({ ...facts, update: updateCostOf(rollup, settling, blockTime, gasPrice) })
+    const assumed = { ...l1, costPerHour: costs.costPerHour, fork: market.fork, otherProvers: facts.otherProvers, sample, workers }
     yield* print(json, { ...outlook, ...assumed }, [
-      ...assumptionLines(facts, speed, market.fork, unit),
+      ...assumptionLines(facts, speed, l1, unit),
       "",
       ...outlookLines(facts, outlook, unit),
       "",
@@ -123,7 +139,8 @@ export const price = Command.make(
         : `${saveTo} has your cost as flagging.provingCost: after a restart, the node votes for a higher price when ${unit.many} pay less.`,
       ...skippingLines(reservationPrice, unit),
       "",
-      ...dayLines(facts, outlook, unit)
+      ...dayLines(facts, outlook, unit),
+      ...outlook.day.offersLowTip ? [highTipLine(l1, atHighTip.day)] : []
     ])
   }, Effect.scoped)
 ).pipe(

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Fiber, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import { outlookLines, skippingLines } from "../../src/cli/price/lines.ts"
+import { assumptionLines, outlookLines, skippingLines } from "../../src/cli/price/lines.ts"
 import { workOf } from "../../src/cli/price/otherWork.ts"
 import { isSmallSample, sampleHeaders } from "../../src/cli/price/sample.ts"
 import { batchUnit } from "../../src/domain/BatchWords.ts"
@@ -48,4 +48,13 @@ it("it compares prices in one unit", () => {
 it("the section that it prints lets a node get past underpriced batches", () => {
   const [, section] = skippingLines(7n, { many: "batches" })
   expect(JSON.parse(`{${section}}`)).toEqual({ work: { reservationPrice: "7", unblockAtLoss: true } })
+})
+
+it("it prints the gas and the priority fee that it assumes", () => {
+  const facts = { blockTime: 40_000, headers: [{ proverGasUsed: 1n }] }
+  const speed = { workerTime: 0, submission: { blocks: 0 } }
+  const l1 = { updateGas: 600_000n, gasOrigin: "by receipts", baseFee: 8_000_000n, priorityFee: 1_000_000n, suggestedPriorityFee: 10n ** 9n }
+  expect(assumptionLines(facts, speed, l1, batchUnit).join("\n")).toMatch(
+    /L1 update +600,000 gas +by receipts[^]*priority fee +0.001 gwei .*first offer[^]*1 gwei/
+  )
 })

@@ -6,23 +6,34 @@ import type { RollupConfig } from "../../chains/JoinFile.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { readFork } from "../../chains/l1/PresentFork.ts"
 import { readRecentGas } from "../../chains/l1/RecentGas.ts"
-import { isMeasured } from "../../domain/fees/CallGas.ts"
+import { builtInSystems } from "../../domain/BuiltInSystems.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
-import { measuredGas, samplesWanted } from "../../domain/fees/MeasuredGas.ts"
+import { measuredGas } from "../../domain/fees/MeasuredGas.ts"
 import type { SettlementGas } from "../../domain/fees/Quote.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"
+import { expectedGas, worstGas } from "../../domain/fees/ReceiptGas.ts"
 
-interface GasUnderFork {
+export interface UpdateGas {
   readonly fork: L1Fork
   readonly settlementGas: SettlementGas
+  /** Where the figures come from. */
+  readonly gasOrigin: string
 }
 
-export const readGas = async (client: PublicClient, deployment: Deployment, rollup: RollupConfig): Promise<GasUnderFork> => {
+/** join.json has an upper bound for the newest fork, which may not be L1's yet. So it is only the last resort. */
+export const readGas = async (client: PublicClient, deployment: Deployment, rollup: RollupConfig): Promise<UpdateGas> => {
   const { block, proofSystems, registry } = deployment
   const fork = await readFork(client)
-  const settlementGas = repricedGas({ proofSystems, rollup }, fork)
-  if (fork === "Osaka" || Object.keys(proofSystems).every(isMeasured)) return { fork, settlementGas }
-  // With a rollup's own verifier, only receipts tell whether join.json is older than the fork.
+  const stated = repricedGas({ proofSystems, rollup }, fork)
   const samples = await readRecentGas(client, registry, block)
-  return { fork, settlementGas: samples.updates.length < samplesWanted ? settlementGas : measuredGas(settlementGas, samples) }
+  if (samples.updates.length > 0) {
+    return { fork, settlementGas: measuredGas(stated, samples), gasOrigin: "by the receipts of recent updates" }
+  }
+  const system = Object.values(builtInSystems).find(({ id }) => proofSystems[id]?.id === 1)
+  if (system === undefined) return { fork, settlementGas: stated, gasOrigin: "by join.json, as L1 shows no recent update" }
+  const expected = expectedGas(system, rulesOf(rollup.parameters), fork)
+  const gas = worstGas(expected, stated.blocksPerUpdate, rollup.checkpointInterval)
+  const settlementGas = { ...stated, update: gas.update, block: gas.block }
+  return { fork, settlementGas, gasOrigin: `estimated for ${fork}, L1's present fork` }
 }

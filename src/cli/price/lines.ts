@@ -6,9 +6,8 @@ import { inOneUnit } from "../../domain/AmountText.ts"
 import { countText, type Unit } from "../../domain/BatchWords.ts"
 import { countOf } from "../../domain/CountText.ts"
 import { gwei, shortAmount } from "../../domain/Ether.ts"
-import type { L1Fork } from "../../domain/fees/ForkGas.ts"
 import { gasText } from "../../domain/Gas.ts"
-import { earnedIn, type Outlook, type OutlookOptions } from "../../domain/planning/Outlook.ts"
+import { type Day, earnedIn, type Outlook, type OutlookOptions } from "../../domain/planning/Outlook.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { table } from "../support/output.ts"
 import type { Work } from "./otherWork.ts"
@@ -17,7 +16,34 @@ import type { Speed } from "./speed.ts"
 
 const timeText = (time: number): string => time < 120_000 ? `${Number((time / 1_000).toFixed(1))} s` : spanText(time)
 
-export const assumptionLines = (facts: OutlookOptions, speed: Speed, fork: L1Fork, unit: Unit): ReadonlyArray<string> => {
+/** What an update's cost is computed from. Fees are in wei per gas. */
+export interface GasAssumptions {
+  readonly updateGas: bigint
+  readonly gasOrigin: string
+  readonly baseFee: bigint
+  /** What the node offers first, and what the provider suggests, within the node's limits. */
+  readonly priorityFee: bigint
+  readonly suggestedPriorityFee: bigint
+}
+
+const gasRows = ({ baseFee, gasOrigin, priorityFee, suggestedPriorityFee, updateGas }: GasAssumptions): ReadonlyArray<ReadonlyArray<string>> => [
+  ["L1 update", gasText(Number(updateGas)), gasOrigin],
+  ["base fee", gwei(baseFee, 3), "as in L1's newest block"],
+  [
+    "priority fee",
+    gwei(priorityFee, 3),
+    priorityFee < suggestedPriorityFee
+      ? `the node's first offer, as an update loses money at the provider's ${gwei(suggestedPriorityFee, 3)}`
+      : "as the provider suggests, within the node's limits"
+  ]
+]
+
+/** The node raises a low offer that no builder takes. */
+export const highTipLine = ({ suggestedPriorityFee }: GasAssumptions, { profit }: Day): string =>
+  `If builders demand a priority fee of ${gwei(suggestedPriorityFee, 3)}, expect ` +
+  (profit >= 0n ? `a profit of ${shortAmount(profit)} a day.` : `a loss of ${shortAmount(-profit)} a day.`)
+
+export const assumptionLines = (facts: OutlookOptions, speed: Speed, l1: GasAssumptions, unit: Unit): ReadonlyArray<string> => {
   const { blockTime, headers } = facts
   const { areWorkersOffered, isMeasured, merge, mergeWork, submission, workers, workerTime } = speed
   const gas = Number(sumOf(headers.map(({ proverGasUsed }) => proverGasUsed))) / headers.length
@@ -36,7 +62,7 @@ export const assumptionLines = (facts: OutlookOptions, speed: Speed, fork: L1For
     ...workerTime > 0 ? machine : [],
     ...mergeWork ? [workRow("merge", merge)] : [],
     ...submission.blocks > 0 ? [workRow("final proof", submission)] : [],
-    ["L1 gas costs", fork, "L1's present fork"]
+    ...gasRows(l1)
   ]
   const caution = "WARN the sample is too small to stand for a day. Run this again later."
   return ["Assumptions:", ...table(rows).map((row) => `  ${row}`), ...isSmallSample(headers.length, blockTime) ? [caution] : []]

@@ -78,6 +78,11 @@ export const marketWithin = (limits: SenderLimits, market: GasMarket): GasMarket
   return withTipLimit(market, maxPriorityFeePerGas, minPriorityFeePerGas)
 }
 
+/** The tip of an update that would lose money at the suggested one. The fund refunds an eighth of the base fee (RW-11). */
+export const lowTipAt = (limits: SenderLimits, baseFee: bigint): bigint => {
+  return marketWithin(limits, { baseFee, priorityFee: baseFee / 8n }).priorityFee
+}
+
 const tooExpensive = (reason: TooDear): NoBid => ({ _tag: "GasTooDear", ...reason })
 
 /** The fees of a first transaction, or of one that must outbid `pending`. */

@@ -9,6 +9,7 @@
  * the merges, of the updates and of the second proofs. That is 95 % of 0.48 ETH, less its gas and its machine.
  */
 import { Duration } from "effect"
+import { min } from "effect/BigInt"
 import { cappedWei, ProverGas, type ProverPrice, Wei } from "../Amount.ts"
 import type { Header } from "../Block.ts"
 import { refundDue, rulesOf, topUpDue } from "../contracts/MarketRules.ts"
@@ -26,6 +27,8 @@ const hour = 60 * 60 * 1_000
 export interface UpdateCost {
   readonly blocks: number
   readonly gasCost: bigint
+  /** The cost at the low tip, which a node offers first if the update would otherwise lose money. Default: the same. */
+  readonly lowGasCost?: bigint
   /** What the settlement fund pays back (RW-11), and the gas that each pot pays for at the base fee (RW-10). */
   readonly refund: bigint
   readonly cover: { readonly gas: number; readonly baseFee: bigint }
@@ -41,16 +44,19 @@ export const updateCostOf = (
   },
   settling: { readonly blocksPerUpdate: number; readonly patience: Duration.Duration },
   blockTime: number,
-  { baseFee, priorityFee }: GasMarket
+  { baseFee, priorityFee }: GasMarket,
+  lowTip: bigint = priorityFee
 ): UpdateCost => {
   const { parameters, settlementGas } = rollup
   const rules = rulesOf(parameters)
   const untilCheckpoint = rollup.checkpointInterval * Duration.toMillis(rollup.blockTime)
   const wait = Math.max(Duration.toMillis(settling.patience), untilCheckpoint)
   const blocks = Math.min(settling.blocksPerUpdate, Math.max(Math.ceil(wait / blockTime), 1))
+  const gas = settlementGas.update + settlementGas.block * BigInt(blocks)
   return {
     blocks,
-    gasCost: (settlementGas.update + settlementGas.block * BigInt(blocks)) * (baseFee + priorityFee),
+    gasCost: gas * (baseFee + priorityFee),
+    lowGasCost: gas * (baseFee + min(lowTip, priorityFee)),
     refund: refundDue(rules, blocks, baseFee, BigInt(rules.updateInterval)),
     cover: { gas: parameters.submissionGas, baseFee }
   }
@@ -88,6 +94,8 @@ export interface Day {
   readonly gas: bigint
   readonly proving: bigint
   readonly profit: bigint
+  /** Whether the figures assume that L1 includes updates with the low tip. */
+  readonly offersLowTip: boolean
 }
 
 /** Prices are in wei per prover gas. */
@@ -152,9 +160,14 @@ const dayAt = (options: OutlookOptions, fees: ReadonlyArray<bigint>): Day => {
     updates: times(shares.submission, blocks),
     secondProofs: times(shares.redundancy, foreign * turnBlocks)
   }
-  const gas = times(update.gasCost - update.refund, blocks / update.blocks) + times(update.gasCost, turnBlocks / update.blocks)
+  // In a race, an update also has the proofs of others.
+  const ownPart = hasLedRuns ? 1 : blocks * blockTime / day
+  const worth = times(times(shares.leaf + shares.merge, ownPart) + shares.submission, update.blocks) + update.refund
+  const paid = update.gasCost > worth ? update.lowGasCost ?? update.gasCost : update.gasCost
+  const gas = times(paid - update.refund, blocks / update.blocks) + times(update.gasCost, turnBlocks / update.blocks)
   const proving = 24n * costPerHour + times(costPerProof, blocks * work + turnBlocks * (work - 1 + foreign))
-  return { blocks: Math.round(blocks), earnings, gas, proving, profit: earnedIn({ earnings }) - gas - proving }
+  const profit = earnedIn({ earnings }) - gas - proving
+  return { blocks: Math.round(blocks), earnings, gas, proving, profit, offersLowTip: paid < update.gasCost }
 }
 
 export const earnedIn = ({ earnings }: Pick<Day, "earnings">): bigint => Object.values(earnings).reduce((sum, each) => sum + each)

@@ -18,7 +18,7 @@ describe("the price that an update is worth", () => {
     const refused = offer({ baseFee: gwei(4), priorityFee: 0n }, priceLimit(policy, earned, 500_000n, false))
     assert.match(
       Result.isFailure(refused) ? explainPrice(refused.failure) : "",
-      /4 gwei is above 3 gwei: it costs 0\.002 ETH, earns 0\.0015 ETH/
+      /4 gwei is above the 3 gwei that the update can afford: it costs 0\.002 ETH, earns 0\.0015 ETH/
     )
     assert.strictEqual(priceLimit(policy, earned, 500_000n, true).price, gwei(3 + 20))
   })

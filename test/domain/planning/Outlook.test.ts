@@ -22,6 +22,13 @@ describe("OC-3: the outlook of an operator", () => {
 
   const dear = { blocks: 10, gasCost: 50_000_000n, refund: 0n, cover: { gas: 0, baseFee: 0n } }
 
+  it("pays the low tip exactly where a node offers it: if an update would lose money at the suggested one", () => {
+    const dayWith = (gasCost) => outlookOf({ ...options, headers: [header(10_000n)], update: { ...dear, gasCost, lowGasCost: 1_000n } }).day
+    // The update's ten pots pay 85,000,000 wei to this node, and a day has 720 updates.
+    assert.deepInclude(dayWith(85_000_000n), { offersLowTip: false, gas: 720n * 85_000_000n })
+    assert.deepInclude(dayWith(85_000_001n), { offersLowTip: true, gas: 720n * 1_000n })
+  })
+
   it.each([
     ["alone", {}, 4_706n],
     ["with paid merges", { pay: { ...pay, mergeWork: true } }, 4_706n],

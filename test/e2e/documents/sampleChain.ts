@@ -102,7 +102,7 @@ export const followGuides = Effect.gen(function*() {
     try {
       await loggedBy(validator, /batch 420 has/)
       const machine = ["--cost-per-hour", "0.008 ETH", "--workers", "4", "--gas-per-second", "1400000"]
-      const price = ["price", ...join, "--l1", l1, "--proving-keys", at("keys"), "--data", at("prover"), ...machine]
+      const price = ["price", ...join, "--l1", l1, "--proving-keys", at("keys"), ...machine]
       printed.price = await run(...price)
       printed.rivals = await run(...price, "--other-provers", "2")
       const change = ["--price", "0.01 gwei", "--ceiling", "0.04 gwei", "--in", "2 hours"]
