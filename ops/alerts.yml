@@ -802,6 +802,14 @@ groups:
           summary: "Too few validators sign, so `lignum post` registers no checkpoint."
           description: "`ValidatorFailing` has the reason and the remedy for each. L1 catches up by itself when they are back. Validators may also have different batches. If their nodes have the same blocks, the gas schedule is the likely cause: clients trace some transactions differently. End it with `lignum terms change --schedule none --from-batch BATCH --replace`, and give terms.json to every validator. Runbook: docs/rollup/watch.md#no-checkpoints-reach-l1"
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSettlementLate
+        expr: "lignum_condition{code=\"SettlementLate\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The oldest unsettled block has been final for longer than the latency target. At twice that time, `SettlementOverdue` takes over."
+          description: "The alarm says who must act: the team, a validator's operator or the provers. Run `lignum watch --once` to read it, and see \"Troubleshooting\" in docs/rollup/watch.md."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSettlementOverdue
         expr: "lignum_condition{code=\"SettlementOverdue\"} == 1"
         labels:
@@ -817,6 +825,22 @@ groups:
         annotations:
           summary: "The chain makes blocks, but none has become final for longer than a block should take to settle, usually `settleWithin` of rollup.json. Only final blocks settle."
           description: "If other nodes of the chain have later final blocks, repair the validator's node and its connection to L1. Otherwise the team must check the chain's consensus. On an OP Stack chain, check at once that the batcher runs and has ether: after the sequencing window, usually 12 hours, the chain drops the blocks that it has not posted. If finality always takes so long, raise `settleWithin`. Do not weaken `source.finality`. Runbook: docs/rollup/recovery.md#the-chains-finality-stops"
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumValidatorSilent
+        expr: "lignum_condition{code=\"ValidatorSilent\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A validator does not answer, or says that its node of the chain does not. So it tells nothing about the chain's newest blocks."
+          description: "Tell its operator, and check that this machine can reach the URL in join.json. Checkpoints stop while a third of the validators are down."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSequencerSilent
+        expr: "lignum_condition{code=\"SequencerSilent\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The ledger of a rollup with its own sequencer does not answer. So it is unknown whether new blocks wait."
+          description: "Check that the sequencer runs, and that this machine can reach `ledger.url` of join.json."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBacklogGrowing
         expr: "lignum_condition{code=\"BacklogGrowing\"} == 1"

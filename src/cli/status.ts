@@ -1,7 +1,7 @@
 /**
  * `lignum status`: shows a running node, live in a terminal.
  */
-import { Clock, Console, Effect, Runtime, Schedule, Schema, Stream } from "effect"
+import { Clock, Console, Effect, Result, Runtime, Schedule, Schema, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
 import { NodeState } from "../prover/api/NodeState.ts"
@@ -9,7 +9,7 @@ import { isBlocking } from "../platform/monitor/Health.ts"
 import { wrap } from "../platform/monitor/Terminal.ts"
 import { columnsOf } from "./support/layout.ts"
 import { json } from "./support/output.ts"
-import { statusLines } from "./support/statusLines.ts"
+import { oldStatusLines, statusLines } from "./support/statusLines.ts"
 import { watchedNode, watchNode } from "./support/watchedNode.ts"
 
 const encode = Schema.encodeEffect(Schema.fromJsonString(Schema.toCodecJson(NodeState)))
@@ -28,20 +28,44 @@ const check = Flag.Boolean("check").pipe(
   Flag.withDefault(false)
 )
 
-const linesOf = (state: NodeState, now: number): ReadonlyArray<string> => {
+const linesOf = (state: NodeState, now: number, show = statusLines): ReadonlyArray<string> => {
   const columns = columnsOf(process.stdout)
-  return statusLines(state, now, Math.min(columns, 200)).flatMap((line) => wrap(line, columns))
+  return show(state, now, Math.min(columns, 200)).flatMap((line) => wrap(line, columns))
 }
 
-/** Redraws the terminal four times a second while the node runs. */
+/** The limit of all ways to ask a node together. A command's start takes some seconds, too. */
+const answerSeconds = 25
+
+class StateUnknown extends Schema.TaggedError<StateUnknown>()("StateUnknown", {}) {
+  override get message() {
+    return `the node's state is unknown, because no answer came for ${answerSeconds} seconds: ` +
+      "check the node's hosts, its database, and the connections to them"
+  }
+}
+
+/** Redraws the terminal four times a second while the node runs. After a broken connection, it connects again. */
 const showLive = Effect.fnUntraced(function*<E>(states: Stream.Stream<NodeState, E>) {
-  let newest: NodeState | undefined
+  let newest: { readonly state: NodeState; readonly at: number } | undefined
+  let isOld = false
   yield* Effect.addFinalizer(() => Effect.sync(() => logUpdate.done()))
   const draw = Effect.map(Clock.currentTimeMillis, (now) => {
-    if (newest !== undefined) logUpdate([...linesOf(newest, now), "", "Ctrl-C stops watching"].join("\n"))
+    if (newest === undefined) return
+    const lines = isOld ? linesOf(newest.state, newest.at, oldStatusLines) : linesOf(newest.state, now)
+    logUpdate([...lines, "", "Ctrl-C stops watching"].join("\n"))
   })
+  const take = (state: NodeState): Effect.Effect<void> =>
+    Effect.map(Clock.currentTimeMillis, (at) => {
+      newest = { state, at }
+      isOld = false
+    })
   yield* Effect.forkScoped(Effect.repeat(draw, Schedule.spaced("250 millis")))
-  yield* Stream.runForEach(states, (state) => Effect.sync(() => (newest = state)))
+  while (true) {
+    const ended = yield* Effect.result(Stream.runForEach(states, take))
+    isOld = true
+    if (Result.isSuccess(ended)) break
+    if (newest === undefined) return yield* Effect.fail(ended.failure)
+    yield* Effect.sleep("2 seconds")
+  }
   yield* draw
 })
 
@@ -54,7 +78,7 @@ export const status = Command.make(
       yield* showLive(node.states)
       return yield* Console.error("the node has stopped")
     }
-    const state = yield* node.state
+    const state = yield* Effect.timeoutOrElse(node.state, { duration: 1_000 * answerSeconds, orElse: () => new StateUnknown() })
     yield* Console.log(json ? yield* encode(state) : linesOf(state, yield* Clock.currentTimeMillis).join("\n"))
     const codes = state.node.alarms.filter(isBlocking).map(({ code }) => code)
     if (check && codes.length > 0) return yield* new NodeBlocked({ codes })

@@ -51,7 +51,8 @@ const textOf = (status: Status): string => linesOf(status).join("\n")
 
 const readOnce = Effect.fnUntraced(function*(options: WatchOptions): Effect.fn.Return<Status, CannotWatch, Alarms | Scope.Scope> {
   const { askValidators, checkRefund, refresh, status } = yield* makeWatcher(options)
-  yield* Effect.mapError(Effect.all([refresh, askValidators], { concurrency: 2 }), ({ reason }) => {
+  yield* askValidators
+  yield* Effect.mapError(refresh, ({ reason }) => {
     return new CannotWatch({ message: `cannot read the rollup on L1: ${reason}. Check --l1 and --join.` })
   })
   yield* checkRefund
@@ -95,7 +96,7 @@ export const watch = Command.make(
     const settleWithin = yield* settleWithinBeside(given.join)
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
-      const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms))
+      const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms, { mayLag: true }))
       const unused = ["bootstrap", "payer"]
       const running = once ? new RunningJoin(join) : yield* RunningJoin.follow(given.join, join, { unused })
       if (!once) yield* followSettleWithin(given.join, settleWithin)

@@ -29,7 +29,7 @@ const runbooks: Readonly<Record<string, ReadonlyArray<Code>>> = {
   "docs/rollup/watch.md#checkpoints-do-not-settle": ["TurnsNear"],
   "docs/rollup/watch.md#no-checkpoints-reach-l1": ["CheckpointsStalled", "PostingStalled", "QuorumMissing"],
   "docs/rollup/watch.md#settlement-falls-behind": ["BacklogGrowing"],
-  "docs/rollup/watch.md#troubleshooting": ["SettlementOverdue"]
+  "docs/rollup/watch.md#troubleshooting": ["SettlementLate", "SettlementOverdue"]
 }
 
 export const runbookOf = (code: Code): string | undefined => Object.keys(runbooks).find((link) => runbooks[link]!.includes(code))

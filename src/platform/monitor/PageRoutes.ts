@@ -5,6 +5,7 @@ import { Duration, Effect, type FileSystem, type Layer, type Path } from "effect
 import { type HttpPlatform, HttpRouter, HttpServerResponse, HttpStaticServer } from "effect/http"
 import type { RouteServices } from "../net/HttpListener.ts"
 import { type Page, pageFolder } from "./PageBuild.ts"
+import { answerManual, manualPath } from "./ManualRoute.ts"
 
 const missing = HttpServerResponse.empty({ status: 404 })
 const broken = HttpServerResponse.text("The page cannot be built. The log says why.\n", { status: 500 })
@@ -22,5 +23,6 @@ export const pageRoutes = (page: Page, paths: ReadonlyArray<`/${string}`>): Laye
     const answer = Effect.flatten(Effect.uninterruptible(Effect.tapError(files, () => forget))).pipe(
       Effect.catch(({ _tag }) => Effect.succeed(_tag === "HttpServerError" ? missing : broken))
     )
+    yield* router.add("GET", manualPath, Effect.provideContext(answerManual, services))
     for (const path of paths) yield* router.add("GET", path, answer)
   }))

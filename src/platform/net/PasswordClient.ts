@@ -2,9 +2,10 @@
  * The client for HTTP servers whose address may contain a password.
  */
 import { Layer } from "effect"
-import { FetchHttpClient } from "effect/http"
+import { FetchHttpClient, type HttpClient } from "effect/http"
 import { unescape } from "node:querystring"
 import { fetchNearby } from "./OwnMachine.ts"
+import { unlessSilent } from "./Silence.ts"
 
 /** Moves a URL's password into a header. `fetch` takes no address with a password, and its error would show it. */
 export const passwordInHeader = (address: URL, init?: RequestInit): [URL, RequestInit | undefined] => {
@@ -17,4 +18,11 @@ export const passwordInHeader = (address: URL, init?: RequestInit): [URL, Reques
 
 const fetchWithPassword: typeof fetch = (address, init) => fetchNearby(...passwordInHeader(new URL(address instanceof Request ? address.url : address), init))
 
-export const layer = Layer.provide(FetchHttpClient.layer, Layer.succeed(FetchHttpClient.Fetch, fetchWithPassword))
+const layerOf = (send: typeof fetch): Layer.Layer<HttpClient.HttpClient> => {
+  return Layer.provide(FetchHttpClient.layer, Layer.succeed(FetchHttpClient.Fetch, send))
+}
+
+export const layer = layerOf(fetchWithPassword)
+
+/** For servers that answer at once, and whose streams have a heartbeat. */
+export const layerUnlessSilent = layerOf(unlessSilent(fetchWithPassword))

@@ -12,12 +12,30 @@ import { type JobId, type JobState, JobUnknown } from "../jobs/Jobs.ts"
 import { afterChange } from "./afterChange.ts"
 import { Api, NotReady, TokenMissing, Unknown } from "./Api.ts"
 import type { NodeState, StateChange } from "./NodeState.ts"
+import { ServerSilent } from "../../platform/net/Silence.ts"
 
-/** No node answers at this address. Nothing was changed. */
-export class NodeSilent extends Schema.TaggedError<NodeSilent>()("NodeSilent", { url: Schema.String, reason: Schema.String }) {
+/** No node answers at this address. */
+export class NodeSilent extends Schema.TaggedError<NodeSilent>()("NodeSilent", {
+  url: Schema.String,
+  reason: Schema.String,
+  /** Set if the connection stayed open. Otherwise nothing was changed. */
+  hangs: Schema.optionalKey(Schema.Boolean)
+}) {
   override get message() {
+    if (this.hangs) {
+      return `the state of the node at ${this.url} is unknown, because ${this.reason}: ` +
+        "check the connection to it, and restart the node if it hangs"
+    }
     return `no lignum node answers at ${this.url} (${this.reason}): start it with \`lignum node\`, which prints its address, or name another one with --url`
   }
+}
+
+/** A node has its state in memory. The limit leaves a command time to ask a cluster's database instead. */
+const stateSeconds = 10
+
+const silenceAt = (url: string, error: unknown): NodeSilent => {
+  const reason = innermostReason(error)
+  return new NodeSilent({ url, reason, hangs: reason === new ServerSilent().message })
 }
 
 /** The node's roles do not run yet. */
@@ -71,8 +89,7 @@ const markEvents = (request: HttpClientRequest.HttpClientRequest): HttpClientReq
 export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
   Effect.map(HttpApiClient.make(Api, { baseUrl: url, transformClient: flow(withToken(token), HttpClient.mapRequest(markEvents)) }), (api) => {
     const { origin } = new URL(url)
-    const unanswered = (error: unknown) =>
-      error instanceof NotReady ? new NodeStarting({ url: origin, alarms: [] }) : new NodeSilent({ url: origin, reason: innermostReason(error) })
+    const unanswered = (error: unknown) => error instanceof NotReady ? new NodeStarting({ url: origin, alarms: [] }) : silenceAt(origin, error)
     const explained = (error: unknown): Effect.Effect<never, NodeStarting | NodeSilent> =>
       error instanceof NotReady ? Effect.flatMap(explainStart(url), Effect.fail) : Effect.fail(unanswered(error))
     const refused = (error: unknown) => {
@@ -95,14 +112,17 @@ export const connectApi = (url: string, token?: Redacted.Redacted<string>) =>
           Effect.catchTag("Unknown", () => Effect.succeedNone),
           Effect.mapError(unanswered)
         ),
-      state: Effect.catch(api.state(), explained),
+      state: Effect.timeoutOrElse(Effect.catch(api.state(), explained), {
+        duration: 1_000 * stateSeconds,
+        orElse: () => new NodeSilent({ url: origin, reason: `it has not answered for ${stateSeconds} seconds`, hangs: true })
+      }),
       /** What the node knows about the update that proved a block. */
       updateOf: (block: BlockNumber) => Effect.mapError(api.update({ params: { block } }), unanswered),
-      /** The node's state, then after every change. Ends when the connection does. */
+      /** The node's state, then after every change. Ends when the connection does, and fails if it goes silent. */
       states: Stream.unwrap(api.events({ headers: {} })).pipe(
         Stream.catch((error) => Stream.fromEffect(explained(error))),
         Stream.scan((): NodeState | undefined => undefined, (state, { data, event }) => afterChange(state, { data, event } as StateChange)),
         Stream.filter((state) => state !== undefined)
       )
     }
-  }).pipe(Effect.provide(PasswordClient.layer))
+  }).pipe(Effect.provide(PasswordClient.layerUnlessSilent))

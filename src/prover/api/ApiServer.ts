@@ -23,15 +23,14 @@ import { nodeChanges } from "./nodeChanges.ts"
 import { metricsType } from "../../platform/monitor/Metrics.ts"
 import { pageRoutes } from "../../platform/monitor/PageRoutes.ts"
 import { type Health, probes } from "../../platform/monitor/Probes.ts"
+import { heartbeatInterval } from "../../platform/net/Silence.ts"
 
-/** Time between the comments that keep an event stream's connection alive. */
-const heartbeat = "15 seconds"
-
+/** Tells a quiet stream from a dead connection. */
 const comment = new TextEncoder().encode(":\n\n")
 
 const eventStream = (events: Stream.Stream<Uint8Array>) =>
   HttpServerResponse.stream(
-    Stream.merge(events, Stream.map(Stream.tick(heartbeat), () => comment), { haltStrategy: "left" }),
+    Stream.merge(events, Stream.map(Stream.tick(heartbeatInterval), () => comment), { haltStrategy: "left" }),
     { contentType: "text/event-stream", headers: { "cache-control": "no-store", "x-accel-buffering": "no" } }
   )
 

@@ -15,6 +15,8 @@ export interface Figure {
   readonly note: string
   /** The code of the alarm that is about this figure. */
   readonly alarm?: string
+  /** The code of a milder one, which comes before it. */
+  readonly warning?: string
   readonly address?: string | undefined
 }
 
@@ -43,7 +45,7 @@ export const progressText = (summary: Summary): string => {
 const stageTexts = { unbatched: "a batch", batched: "a checkpoint", checkpointed: "the provers" }
 
 const waitFigure = ({ progress: { isWaitExact, oldest, plannedWait, wait } }: Summary): Figure => {
-  const figure = { name: "settlement latency", alarm: "SettlementOverdue" }
+  const figure = { name: "settlement latency", alarm: "SettlementOverdue", warning: "SettlementLate" }
   const planned = `the target is ${spanText(plannedWait)}`
   if (wait === null) return { ...figure, value: unknown, note: `no server tells whether blocks wait; ${planned}` }
   if (oldest === null) return { ...figure, value: "none", note: `all final blocks are settled; ${planned}` }
@@ -84,7 +86,8 @@ export const validatorFigures = ({ alarms, sourceLag, validator }: Status): Read
   ]
 }
 
-const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, reverts, settledHeight } }: Summary): Array<Figure> => {
+const deadlineFigures = ({ bookedRuns, l1: { time }, settling }: Summary): Array<Figure> => {
+  const { deadlines, hasLedRuns, holder, phase, reverts, settledHeight } = settling
   const past = reverts === 0 ? "" : `; ${reverts} ${reverts === 1 ? "revert" : "reverts"} so far`
   if (deadlines === null) {
     const note = phase === "off" ? "all verifiers are off" : `the clock runs only while ${unitFor(settledHeight).many} wait`
@@ -92,8 +95,9 @@ const deadlineFigures = ({ l1: { time }, settling: { deadlines, holder, phase, r
   }
   const { deadlineAt, isAnnounced, revertAt, turnsAt } = deadlines
   const when = (at: number): string => at > time ? `in ${spanText(at - time)}` : "now"
+  const isLed = hasLedRuns && bookedRuns?.next !== null
   const turns = phase === "race"
-    ? { value: when(turnsAt), note: "until then, any prover may settle" }
+    ? { value: when(turnsAt), note: `until then, ${isLed ? "a run's leader may settle first" : "any prover may settle"}` }
     : { value: "now", note: holder === null ? "the race is over" : "a prover holds the turn", address: holder ?? undefined }
   const announcement = isAnnounced ? "announced; an update cancels it" : `only if no update comes; it can be announced ${when(deadlineAt)}`
   return [

@@ -7,6 +7,7 @@
 import { Clock, Effect, Option, Result, Stream } from "effect"
 import type { HttpClient } from "effect/http"
 import type { JoinFile } from "../../chains/JoinFile.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { type ReportQuestion, ValidatorReport } from "../../domain/source/ValidatorReport.ts"
@@ -54,7 +55,7 @@ export class Informants {
     this: Informants,
     standing: WatchedState,
     { ledger, source, validators: listed = [] }: JoinFile
-  ): Asking<Pick<Told, "ledgerWait" | "validators">> {
+  ): Asking<Pick<Told, "ledgerWait" | "silentLedger" | "validators">> {
     if (standing.tipHash !== this.#tip) {
       this.#tip = standing.tipHash
       this.#reports.clear()
@@ -65,7 +66,11 @@ export class Informants {
     this.#remote = new Map(listed.map(({ url }) => [url, this.#remote.get(url) ?? remote(url)]))
     const asked = this.#own === undefined ? this.#remote.values() : [this.#own]
     const validators = yield* Effect.forEach(asked, asking, { concurrency: "unbounded" })
-    return { validators, ledgerWait: yield* this.#askLedger(standing, source === undefined ? ledger?.url : undefined) }
+    if (source !== undefined || ledger === undefined) return { validators }
+    const answers = yield* this.#askLedger(standing, ledger.url)
+    const silentLedger = answers ? undefined : urlsOf(ledger.url).map((url) => new URL(url).host).join(" and ")
+    const waited = this.#nextMadeAt && Math.max((yield* Clock.currentTimeMillis) - this.#nextMadeAt, 1)
+    return { validators, silentLedger, ledgerWait: waited ?? (answers ? 0 : undefined) }
   })
 
   readonly #askValidator = Effect.fnUntraced(function*(
@@ -87,18 +92,18 @@ export class Informants {
     return { name: validator.name, report: { ...report, oldest }, isSilent }
   })
 
-  /** A sequencer's block is final when it is made. The ledger's stream stays silent while there is no such block. */
-  readonly #askLedger = Effect.fnUntraced(function*(this: Informants, { tip }: WatchedState, url: string | undefined): Asking<number | undefined> {
-    if (url === undefined) return undefined
-    if (this.#nextMadeAt === undefined) {
-      const { blocks, genesis } = yield* RemoteLedger.make(url)
-      const first = Effect.timeoutOption(Stream.runHead(blocks(BlockNumber.make(tip + 1))), "1500 millis")
-      const answer = yield* Effect.option(Effect.andThen(Effect.timeout(genesis, "5 seconds"), first))
-      if (Option.isNone(answer)) return undefined
-      const next = Option.flatten(answer.value)
-      if (Option.isNone(next)) return 0
-      this.#nextMadeAt = millis(next.value.timestamp)
-    }
-    return Math.max((yield* Clock.currentTimeMillis) - this.#nextMadeAt, 1)
+  /**
+   * Returns whether the ledger answers. A sequencer's block is final when it is made, and the ledger's stream stays
+   * silent while there is no such block.
+   */
+  readonly #askLedger = Effect.fnUntraced(function*(this: Informants, { tip }: WatchedState, url: string): Asking<boolean> {
+    const { blocks, genesis } = yield* RemoteLedger.make(url)
+    if (!(yield* Effect.isSuccess(Effect.timeout(genesis, "5 seconds")))) return false
+    if (this.#nextMadeAt !== undefined) return true
+    const first = Effect.timeoutOption(Stream.runHead(blocks(BlockNumber.make(tip + 1))), "1500 millis")
+    const answer = yield* Effect.option(first)
+    const next = Option.flatten(Option.flatten(answer))
+    if (Option.isSome(next)) this.#nextMadeAt = millis(next.value.timestamp)
+    return Option.isSome(answer)
   })
 }

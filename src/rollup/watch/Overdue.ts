@@ -180,12 +180,12 @@ const causesOf = (evidence: Evidence, oldest: Oldest): ReadonlyArray<Cause> => {
 
 export const findOverdue = (evidence: Evidence, wasOverdue: boolean = false): ReadonlyArray<Condition> => {
   const { oldest, plannedWait: planned, wait } = evidence.summary.progress
-  if (oldest === null || wait === null || !isOverdue(wait, planned, wasOverdue)) return []
+  if (oldest === null || wait === null || wait <= planned) return []
   const causes = causesOf(evidence, oldest)
   const cures = causes.map(({ cure }) => cure)
   const next = mayNeedBlock(evidence, oldest) ? `${nextSteps[oldest.stage]} ${furtherBlock}` : nextSteps[oldest.stage]
   return [{
-    _tag: "SettlementOverdue",
+    _tag: isOverdue(wait, planned, wasOverdue) ? "SettlementOverdue" : "SettlementLate",
     block: oldest.block === null ? "the oldest unsettled block" : `block ${oldest.block}`,
     wait,
     planned,

@@ -29,6 +29,8 @@ export interface Told {
   readonly validators: ReadonlyArray<Informant>
   /** With a sequencer: the age of the block after the tip, or 0 if there is none. Undefined without an answer. */
   readonly ledgerWait?: number | undefined
+  /** The address of a sequencer's ledger that has not answered. */
+  readonly silentLedger?: string | undefined
   /** The first batch of each change of terms. */
   readonly termsChanges?: ReadonlyArray<number> | undefined
 }
@@ -44,9 +46,17 @@ const waitByL1 = ({ events, l1, standing }: Reading, { lag }: Settling): number 
   return Math.max(first === undefined ? 0 : l1.time - timeOf(first), lag)
 }
 
-const heightsOf = (settling: Settling, reports: ReadonlyArray<ValidatorReport>): Heights => {
+/** Whether a validator says that its node of the chain is down. */
+export const lacksNode = ({ alarms }: ValidatorReport): boolean => alarms.some(({ code }) => code === "SourceDown")
+
+/** Only present answers count: the chain goes on while a validator, or its node, is silent. */
+const heightsOf = (settling: Settling, validators: ReadonlyArray<Informant>): Heights => {
   const { checkpointedBlock, settledBlock, settledHeight } = settling
-  const told = (step: keyof ValidatorReport["heights"]) => highest(reports.map(({ heights }) => heights[step]))
+  const reports = validators.flatMap(({ isSilent, report }) => isSilent ? [] : report ?? [])
+  const told = (step: keyof ValidatorReport["heights"]) => {
+    const knowing = step === "head" || step === "final" ? reports.filter((report) => !lacksNode(report)) : reports
+    return highest(knowing.map(({ heights }) => heights[step]))
+  }
   const settled = settledHeight === undefined ? settledBlock : settledHeight
   const checkpointed = settledHeight === undefined ? checkpointedBlock : told("checkpointed")
   // Validators ask their nodes for these two less often than they make batches.
@@ -84,7 +94,7 @@ export const progressOf = (reading: Reading, settling: Settling, told: Told): Pr
   const oldest = hasSource ? { block: height, batch: tip + 1 } : { block: tip + 1, batch: null }
   const coming = termsChanges.filter((batch) => batch > (newestBatch ?? checkpointedBlock))
   return {
-    heights: heightsOf(settling, reports),
+    heights: heightsOf(settling, validators),
     wait: stated === null && !waits ? null : wait,
     isWaitExact: stated !== null,
     plannedWait,

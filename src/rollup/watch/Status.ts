@@ -33,6 +33,8 @@ export interface Settling {
   readonly phase: "idle" | "race" | "turn" | "off"
   /** Set once a decision has ended the rollup. */
   readonly isWoundDown?: true
+  /** Set if each run has a leader, who may settle it before others (ST-12). */
+  readonly hasLedRuns?: true
   readonly holder: Address | null
   readonly settledBlock: number
   /** Only with a source, whose batches are the blocks here: the chain's last settled block, as a validator tells it. */
@@ -192,7 +194,7 @@ export interface Status {
   readonly alarms: ReadonlyArray<ShownAlarm>
   /** When `rollup` was read, by this machine's clock. */
   readonly readAt: number | null
-  /** Whether the newest attempt to read L1 has failed. */
+  /** Whether the newest attempt to read L1 has failed, or has taken over 12 seconds. */
   readonly isStale: boolean
   readonly rollup: Summary | null
   /** Since the program's start, and for at most a day. */

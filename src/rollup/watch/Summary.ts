@@ -88,6 +88,7 @@ const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>
   return {
     phase: !hasVerifier ? "off" : deadlines === null ? "idle" : inTurn || l1.time >= deadlines.turnsAt ? "turn" : "race",
     ...standing.isWoundDown === true && { isWoundDown: true },
+    ...Boolean(rulesOf(config.parameters).leadTime) && { hasLedRuns: true },
     holder: inTurn ? turn.holder : null,
     settledBlock: tip,
     ...settledHeight !== undefined && { settledHeight },

@@ -29,7 +29,7 @@ const look = (validators, changes = {}, wasOverdue = false) => {
   const summary = summaryOf({ ...changes, settledHeight: 104, told: { validators } })
   const { keepsBatchOpen } = changes
   const [alarm] = findOverdue({ reading, summary, config, validators, keepsBatchOpen, found: conditionsOf(summary, config) }, wasOverdue)
-  return { ...summary.progress, alarm: alarm && `${explainCondition(alarm)}. ${cureOf(alarm)}` }
+  return { ...summary.progress, code: alarm?._tag, alarm: alarm && `${explainCondition(alarm)}. ${cureOf(alarm)}` }
 }
 
 describe("the wait", () => {
@@ -37,7 +37,7 @@ describe("the wait", () => {
     expect(look([validator("a", null), validator("b", 0.5), validator("c", 1.5)])).toMatchObject({
       wait: 1.5 * hour,
       heights: { head: 130, final: 120, batched: 110, checkpointed: 108, settled: 104 },
-      alarm: undefined
+      code: "SettlementLate"
     })
   })
 
@@ -80,7 +80,7 @@ describe("the wait", () => {
 
 describe("the alarm", () => {
   it("begins at twice the planned wait, and ends at one and a half times", () => {
-    const isOn = (hours, was) => look([validator("a", hours)], {}, was).alarm !== undefined
+    const isOn = (hours, was) => look([validator("a", hours)], {}, was).code === "SettlementOverdue"
     expect([isOn(2, false), isOn(2.01, false), isOn(1.6, true), isOn(1.5, true)]).toEqual([false, true, true, false])
   })
 

@@ -3,9 +3,11 @@ import { expect, it } from "vitest"
 import { L1Unavailable } from "../../../src/chains/l1/L1.ts"
 import { fitted, watchLines } from "../../../src/cli/support/watchLines.ts"
 import { advanceWindow, emptyWindow } from "../../../src/rollup/watch/EventWindow.ts"
+import { settlingFigures } from "../../../src/rollup/watch/Figures.ts"
 import { conditionsOf, stillApplies } from "../../../src/rollup/watch/Findings.ts"
 import { parseStatus, statusJson } from "../../../src/rollup/watch/Status.ts"
-import { alice, config, eth, events, hour, start, statusOf, summaryOf } from "./readings.ts"
+import { summarize } from "../../../src/rollup/watch/Summary.ts"
+import { alice, config, eth, events, hour, readingOf, start, statusOf, summaryOf } from "./readings.ts"
 
 const inSeconds = { idleFallback: 10_000, turnLength: 2_000, proofDeadline: 30_000 }
 const successor = { contract: alice, dueAt: start, expiresAt: start + hour }
@@ -115,4 +117,13 @@ it.for([[10.5, false], [11.5, true]])("a checkpoint is due after 10 hours, and m
   const summary = summaryOf({ after: hours * hour, head: { number: 8, registeredAt: start } })
   const found = conditionsOf(summary, { ...config, checkpointInterval: 3_000 })
   expect(found.some(({ _tag }) => _tag === "CheckpointsStalled")).toBe(isOn)
+})
+
+it("does not say that any prover may settle a run that has a leader", () => {
+  const noteOf = (market) => {
+    const parameters = { ...config.parameters, market: { ...config.parameters.market, ...market } }
+    const summary = summarize(readingOf(), { ...config, parameters }, { plannedWait: hour, validators: [] })
+    return settlingFigures(summary).find(({ name }) => name === "turns").note
+  }
+  expect([noteOf({}), noteOf({ leadTime: 600 })]).toEqual(["until then, any prover may settle", "until then, a run's leader may settle first"])
 })

@@ -1,7 +1,7 @@
 // @module-tag realtime
 /** One rollup on real contracts goes from health to a revert. The tests run in order. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Context, Effect, Exit, Layer, Logger, Scope } from "effect"
+import { Context, Effect, Exit, Layer, Logger, Scope, Struct } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { readFileSync, writeFileSync } from "node:fs"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
@@ -43,6 +43,7 @@ const serve = (program, url, context = Context.empty()) =>
 
 beforeAll(async () => {
   rollup = await run(playedRollup)
+  rollup.join = Struct.omit(rollup.join, ["ledger"])
   provider = await run(startHostileProvider(rollup.l1))
   watcher = await watcherOf(provider.url)
 }, 240_000)
@@ -54,6 +55,11 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
       verdict: { level: "well" },
       rollup: { settling: { phase: "idle", deadlines: null }, account: null, price: { paidWei: null }, fund: { perDayWei: null } }
     })
+  })
+
+  it("is not well while the ledger that join.json names does not answer", async () => {
+    const { alarms, verdict } = lastLine(await command("--once", "--json"))
+    expect([alarms.map(({ code }) => code), verdict.level]).toEqual([["SequencerSilent"], "warning"])
   })
 
   it("shows shares and price, and estimates what the paying account really spends", async () => {

@@ -24,9 +24,14 @@ export const Hex = ({ kind, value }: { readonly kind: "address" | "prover" | "tx
     const href = `${explorer}/${kind === "tx" ? kind : "address"}/${value}`
     return <a class="hex" href={href} target="_blank" rel="noreferrer" title={value}>{shortAddress(value)}</a>
   }
-  if (isOpen.value) return <span class="hex whole">{value}</span>
   const open = () => {
     isOpen.value = true
   }
-  return <button type="button" class="hex" title={value} onClick={open}>{kind === "prover" ? proverName(value) : shortAddress(value)}</button>
+  // The button stays, so that the keyboard keeps its place.
+  const short = kind === "prover" ? proverName(value) : shortAddress(value)
+  return (
+    <button type="button" class={isOpen.value ? "hex whole" : "hex"} title={value} aria-expanded={isOpen.value} onClick={open}>
+      {isOpen.value ? value : short}
+    </button>
+  )
 }

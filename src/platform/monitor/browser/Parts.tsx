@@ -1,7 +1,8 @@
 /**
  * The verdict, the alarms and the panels of a page.
  */
-import type { ComponentChildren, VNode } from "preact"
+import { type ComponentChildren, createContext, type VNode } from "preact"
+import { useContext } from "preact/hooks"
 import { gravestFirst, isBlocking, type ShownAlarm, type Verdict } from "../Health.ts"
 import { clockTime, sentence } from "./Format.ts"
 import { Prose } from "./Prose.tsx"
@@ -51,9 +52,29 @@ export const AlarmList = ({ alarms, blocking }: AlarmListProps): VNode => (
   </ul>
 )
 
-export const Panel = ({ children, title }: { readonly title: string; readonly children: ComponentChildren }) => (
-  <section class="panel">
-    <h2>{title}</h2>
-    {children}
-  </section>
+/** When the figures were read, if they are old. */
+const OldSince = createContext<number | null>(null)
+
+interface FiguresProps {
+  /** Set if they are old. */
+  readonly from: number | null
+  readonly children: ComponentChildren
+}
+
+/** Old figures lose their colours, and each panel says how old it is, because the headline may be out of sight. */
+export const Figures = ({ children, from }: FiguresProps): VNode => (
+  <OldSince.Provider value={from}>
+    <div class={from === null ? "" : "gone"}>{children}</div>
+  </OldSince.Provider>
 )
+
+export const Panel = ({ children, title }: { readonly title: string; readonly children: ComponentChildren }) => {
+  const from = useContext(OldSince)
+  return (
+    <section class="panel">
+      <h2>{title}</h2>
+      {from !== null && <p class="note old">Old: from {clockTime(from)}</p>}
+      {children}
+    </section>
+  )
+}

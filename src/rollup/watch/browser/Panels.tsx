@@ -21,9 +21,9 @@ const levelOf = (alarm: ShownAlarm | undefined): string => !alarm ? "" : isBlock
 
 export const FigurePanels = ({ alarms, figures }: FigurePanelsProps): VNode => (
   <div class="panels figures">
-    {figures.map(({ address, alarm, name, note, value }) => (
+    {figures.map(({ address, alarm, name, note, value, warning }) => (
       <Panel key={`${name} ${address}`} title={sentence(name)}>
-        <p class={`figure ${levelOf(alarms.find(({ code }) => code === alarm))}`}>{sentence(value)}</p>
+        <p class={`figure ${levelOf(alarms.find(({ code }) => code === alarm || code === warning))}`}>{sentence(value)}</p>
         {note.split("; ").map((part) => (
           <p key={part} class="note">
             <Prose text={sentence(part)} />
@@ -59,7 +59,7 @@ export const Provers = (summary: Summary): VNode => (
                 <Crown prover={prover.address} /> <Hex kind="prover" value={prover.address} />
                 {prover.isRegistered === false && <p class="note">not registered</p>}
               </th>
-              {proverCells(summary, prover).map((cell, column) => <td key={column}>{cell}</td>)}
+              {proverCells(summary, prover).map((cell, column) => <td key={column} data-name={sentence(proverColumns(summary)[column]!)}>{cell}</td>)}
             </tr>
           ))}
         </tbody>

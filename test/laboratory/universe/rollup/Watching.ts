@@ -91,10 +91,11 @@ export const watchRollup = Effect.fnUntraced(function*(world: World, validators:
     if ((yield* l1.blocks).at(-1).state.tip.hash !== tip.hash) continue
     for (const [i, validator] of running.entries()) {
       const waited = journal.now - (times[i] ?? Infinity)
-      if (waited <= 2 * progress.plannedWait / 1_000 + slack || hasHad("Unreachable", validator)) continue
+      const target = progress.plannedWait / 1_000
+      if (waited <= target + slack || hasHad("Unreachable", validator)) continue
       // A node that was slow or down tells of a block late, and a lost folder has lost its times.
       const isExact = !hasHad("Source", validator) && !hasHad("Folder", validator)
-      if (isExact ? wasOverdue : verdict.level !== "well") continue
+      if (isExact && waited > 2 * target + slack ? wasOverdue : verdict.level !== "well") continue
       const known = `${validator.name} has had an unsettled block for ${Math.round(waited)} s`
       journal.violate("silent stall", `${known}, and watch says "${verdict.text}"`)
     }

@@ -181,7 +181,7 @@ describe("the page", () => {
     assert.include(await panel(page, "Proving").innerText(), "as far as the node knows without the ledger")
     // The forest appears with the first block.
     server.send(model.advance(8_000))
-    await page.getByRole("slider").waitFor()
+    await page.getByRole("slider", { name: "Proof forest" }).waitFor()
     assert.include(await summary(), "the last block that it saw is 2")
   })
 
@@ -273,7 +273,7 @@ describe("the page", () => {
   it("tells the story of a block to the keyboard and to the pointer", async () => {
     const model = grown({ merges: true, blocksPerUpdate: 24 })
     const { page } = await open(model)
-    const forest = page.getByRole("slider")
+    const forest = page.getByRole("slider", { name: "Proof forest" })
     const story = page.locator(".story")
     await forest.focus()
     await page.keyboard.press("Home")
@@ -289,6 +289,28 @@ describe("the page", () => {
     const { height, width, x, y } = (await forest.boundingBox())!
     await page.mouse.move(x + width / 2, y + height - 100)
     await expect.poll(() => story.innerText()).toMatch(/^Block \d+: /)
+  })
+
+  it("opens a block's story at a tap, and keeps it", async () => {
+    const { page } = await open(grown(), { viewport: phone, hasTouch: true })
+    const { height, width } = (await page.getByRole("slider", { name: "Proof forest" }).boundingBox())!
+    await page.getByRole("slider", { name: "Proof forest" }).tap({ position: { x: width / 2, y: height - 100 } })
+    await page.waitForTimeout(300)
+    assert.match(await page.locator(".story").innerText(), /^Block \d+: /)
+  })
+
+  it("lets the keyboard read the profit's bars, and open an address without losing its place", async () => {
+    const model = grown()
+    const { forest } = model.state
+    model.apply([{ event: "state", data: { ...model.state, forest: { ...forest, blocks: [{ ...forest.blocks[0], number: 0 }, ...forest.blocks] } } }])
+    const { page } = await open(model)
+    await page.getByRole("slider", { name: "Profit by day" }).press("Home")
+    await panel(page, "Profit by day").getByText(/\d.*: not counted$/).waitFor()
+    const address = page.locator("header button")
+    await address.press("Enter")
+    assert.strictEqual(await page.locator(":focus").innerText(), model.state.node.account)
+    await page.getByRole("slider", { name: "Proof forest" }).press("Home")
+    assert.match(await page.locator(".story").innerText(), /^Block 1: /)
   })
 
   it("says since when the node is gone, and goes on by itself when it is back", async () => {

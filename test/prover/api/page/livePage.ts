@@ -33,7 +33,7 @@ const findWinner = async (folders: ReadonlyArray<string>) => {
 
 /** Picks a block of the forest by keyboard, and returns the text about it. */
 const storyOf = async (page: Page, block: number) => {
-  const forest = page.getByRole("slider")
+  const forest = page.getByRole("slider", { name: "Proof forest" })
   await forest.press("Home")
   for (let at = Number(await forest.getAttribute("aria-valuemin")); at < block; at++) await forest.press("ArrowRight")
   await page.getByRole("heading", { name: `Block ${block}:` }).waitFor()

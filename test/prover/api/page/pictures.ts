@@ -13,7 +13,7 @@ const server = await serveModel(() => model.state)
 const browser = await startChromium()
 const page = await browser.newPage({ viewport: { width: 1_280, height: 950 }, colorScheme: "light" })
 await page.goto(server.url)
-await page.getByRole("slider").waitFor()
+await page.getByRole("slider", { name: "Proof forest" }).waitFor()
 // The fonts and the first frame.
 await page.waitForTimeout(500)
 await page.screenshot({ path: join(packageRoot, "docs", "images", "page-light.webp"), quality: 80 })

@@ -7,6 +7,7 @@ import { pageFolder } from "../../../../src/platform/monitor/PageBuild.ts"
 import { nodePage } from "../../../../src/prover/api/page/NodePage.ts"
 import { listenHttp } from "../../../../src/platform/net/HttpListener.ts"
 import type { Change, State } from "./ModelRollup.ts"
+import { heartbeatInterval } from "../../../../src/platform/net/Silence.ts"
 
 export interface ModelServer {
   readonly url: string
@@ -25,7 +26,8 @@ export const serveModel = async (stateNow: () => State, port = 0): Promise<Model
   const changes = Effect.runSync(PubSub.unbounded<string>())
   const events = Effect.sync(() =>
     HttpServerResponse.stream(
-      Stream.concat(Stream.sync(() => `retry: 200\n${textOf({ event: "state", data: stateNow() })}`), Stream.fromPubSub(changes)).pipe(
+      Stream.concat(Stream.sync(() => textOf({ event: "state", data: stateNow() })), Stream.fromPubSub(changes)).pipe(
+        Stream.merge(Stream.map(Stream.tick(heartbeatInterval), () => ":\n\n")),
         Stream.map((text) => bytes.encode(text))
       ),
       { contentType: "text/event-stream" }

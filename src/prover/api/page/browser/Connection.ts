@@ -7,6 +7,7 @@ import { afterChange } from "../../afterChange.ts"
 import type { NodeState, StateChange } from "../../NodeState.ts"
 import { sceneOf } from "./Scene.ts"
 import { withPlainTexts } from "../../../../platform/errors/PlainText.ts"
+import { unlessSilent } from "../../../../platform/net/Silence.ts"
 
 /** The state as it travels: amounts are decimal strings. */
 export type State = typeof NodeState.Encoded
@@ -15,7 +16,7 @@ type Section = Exclude<Change["event"], "state">
 
 const state = signal<State | undefined>(undefined)
 
-/** Since when the node does not answer, in milliseconds since 1970, or `null` while it does. */
+/** When the node last answered, in milliseconds since 1970, or `null` while it does. */
 export const goneSince = signal<number | null>(null)
 
 /** Each section by itself, so that a panel is drawn again only when its own section changes. */
@@ -33,9 +34,7 @@ export const scene = computed(() => forest.value && sceneOf(forest.value))
 /** Batches if the rollup has a source, and else blocks. */
 export const unit = computed(() => unitFor(chain.value?.settledHeight))
 
-const events: ReadonlyArray<Change["event"]> = ["state", "node", "chain", "work", "settling", "price", "earnings", "peers", "forest"]
-
-/** The delay before a new connection, in milliseconds, if the browser has given up the last one. */
+/** The delay before a new connection, in milliseconds. */
 const retryAfter = 2_000
 
 /** Applies a change. What reads the state sees it at most once a frame, however many changes come. */
@@ -43,6 +42,7 @@ let newest: NodeState | undefined
 let isPublishing = false
 const apply = (change: StateChange): void => {
   newest = afterChange(newest, change)
+  if (change.event === "state") goneSince.value = null
   if (isPublishing) return
   isPublishing = true
   setTimeout(() => {
@@ -51,21 +51,30 @@ const apply = (change: StateChange): void => {
   }, 16)
 }
 
-/** Connects, and stays connected until the page closes. The browser resumes a broken stream after the last event by itself. */
-export const connect = (url: string): void => {
-  const stream = new EventSource(url)
-  const isAnswering = () => {
-    goneSince.value = null
-  }
-  stream.addEventListener("open", isAnswering)
-  for (const event of events) {
-    stream.addEventListener(event, ({ data }: MessageEvent<string>) => {
+let heardAt = Date.now()
+
+/** Reads the stream until it ends. `EventSource` would hide the heartbeats, which are comments. */
+const follow = async (url: string): Promise<void> => {
+  const { body, ok } = await unlessSilent(fetch)(url, { headers: { accept: "text/event-stream" }, cache: "no-store" })
+  if (!ok || body === null) return body?.cancel()
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader()
+  let rest = ""
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    heardAt = Date.now()
+    const messages = (rest + part.value).split("\n\n")
+    rest = messages.pop()!
+    for (const message of messages) {
+      const [, event, data] = /event: (\w+)\ndata: ([^\n]*)/.exec(message) ?? []
+      if (data === undefined) continue
       // Only amounts differ between the state in the node and the state as it travels, and changes do not depend on amounts.
       apply({ event, data: withPlainTexts(JSON.parse(data)) } as unknown as StateChange)
-    })
+    }
   }
-  stream.addEventListener("error", () => {
-    goneSince.value ??= Date.now()
-    if (stream.readyState === EventSource.CLOSED) setTimeout(() => connect(url), retryAfter)
-  })
+}
+
+/** Connects, and stays connected until the page closes. Each connection begins with the whole state. */
+export const connect = async (url: string): Promise<void> => {
+  await follow(url).catch(() => {})
+  goneSince.value = heardAt
+  setTimeout(() => void connect(url), retryAfter)
 }

@@ -15,6 +15,9 @@ const picked = signal<{ readonly block: number; readonly height: number } | unde
 /** The last block to show after the reader has moved the picture, or `undefined` while it follows the work. */
 const last = signal<number | undefined>(undefined)
 
+/** In pixels. */
+const tapWidth = 4
+
 const pickTree = (block: number, tree: Tree | undefined) => {
   const height = tree === undefined ? 0 : treesOver(scene.value!, block).indexOf(tree) + 1
   if (picked.peek()?.block !== block || picked.peek()?.height !== height) picked.value = { block, height }
@@ -54,7 +57,8 @@ export const ForestFigure = () => {
   if (!now || !seen) return <canvas ref={canvas} class="forest" aria-hidden="true" />
 
   const { newest } = seen
-  const oldest = seen.blocks[0]?.number ?? newest
+  // The genesis has no proof, so the picture does not show it.
+  const oldest = Math.min(Math.max(seen.blocks[0]?.number ?? newest, 1), newest)
   const block = picked.value?.block ?? newest
   const moveTo = (end: number) => {
     // At the end, it stays with the newest block.
@@ -91,11 +95,16 @@ export const ForestFigure = () => {
     event.preventDefault()
     act()
   }
-  const onPointerMove = ({ buttons, offsetX, offsetY }: PointerEvent) => {
+  const pickAt = ({ offsetX, offsetY }: PointerEvent) => {
     const found = painter.current?.at(offsetX, offsetY)
-    if (buttons === 0 || dragged.current === undefined) {
-      if (found !== undefined) pickTree(found.block, found.tree)
-    } else moveTo(dragged.current.last + (dragged.current.x - offsetX) * (painter.current!.viewport.span / canvas.current!.clientWidth))
+    if (found !== undefined) pickTree(found.block, found.tree)
+  }
+  const onPointerMove = (event: PointerEvent) => {
+    if (event.buttons === 0 || dragged.current === undefined) return pickAt(event)
+    const pixels = dragged.current.x - event.offsetX
+    // No finger taps without moving a little.
+    if (Math.abs(pixels) < tapWidth) return
+    moveTo(dragged.current.last + pixels * painter.current!.viewport.span / canvas.current!.clientWidth)
   }
 
   return (
@@ -115,14 +124,15 @@ export const ForestFigure = () => {
         onPointerDown={(event) => {
           dragged.current = { x: event.offsetX, last: painter.current!.viewport.last }
           canvas.current!.setPointerCapture(event.pointerId)
-          onPointerMove(event)
+          pickAt(event)
         }}
         onPointerUp={() => {
           dragged.current = undefined
         }}
         onPointerMove={onPointerMove}
-        onPointerLeave={() => {
-          if (document.activeElement !== canvas.current) picked.value = undefined
+        onPointerLeave={({ pointerType }) => {
+          // A finger leaves as soon as it lifts.
+          if (pointerType !== "touch" && document.activeElement !== canvas.current) picked.value = undefined
         }}
       />
       <div class="words">

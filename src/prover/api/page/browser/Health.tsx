@@ -53,7 +53,9 @@ const GoneHosts = ({ now }: { readonly now: State["node"] }): VNode => (
 export const Health = () => (
   <>
     <Headline {...verdict.value} />
-    {node.value && chain.value && <p class="summary">{progressOf(node.value, chain.value)}</p>}
+    {node.value && goneSince.value !== null
+      ? <p class="summary">The node's state is unknown. Everything below is from {clockTime(goneSince.value)}.</p>
+      : node.value && chain.value && <p class="summary">{progressOf(node.value, chain.value)}</p>}
     <AlarmList alarms={node.value?.alarms ?? []} blocking="Blocks the node" />
     {node.value && <GoneHosts now={node.value} />}
   </>

@@ -5,7 +5,7 @@ import { shortAmount } from "../../../../domain/AmountText.ts"
 import { asFarAsKnown, auditText, hostText, knowsPhase, lacksL1, lacksText } from "../../Verdict.ts"
 import { useRemaining } from "./Clock.ts"
 import { Ether } from "./Ether.tsx"
-import { chain, earnings, node, peers, price, scene, settling, type State, unit, work } from "./Connection.ts"
+import { chain, earnings, goneSince, node, peers, price, scene, settling, type State, unit, work } from "./Connection.ts"
 import { countOf } from "../../../../domain/CountText.ts"
 import { clockTime, countdown, sentence, short } from "../../../../platform/monitor/browser/Format.ts"
 import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
@@ -22,7 +22,7 @@ const Waiting = () => <p class="note">Not known yet.</p>
 /** A countdown after the words that say what it leads to. A full circle is an hour, or the last minute. */
 const Timer = ({ label, until }: { readonly label: string; readonly until: number }) => {
   const left = useRemaining(until)
-  if (left === 0) return null
+  if (left === 0 || goneSince.value !== null) return null
   const share = Math.min(1, left / (left > 60_000 ? 3_600_000 : 60_000))
   return (
     <span class="timer" role="timer">
@@ -224,11 +224,13 @@ export const WorkPanel = () => {
       </Panel>
     )
   const { all, busy } = countWorkers(now)
+  const finalProofs = now.running.filter(({ kind }) => kind === "submission").length
   return (
     <Panel title="Proving">
       <p class="figure">
         {busy} <span class="unit">of {countOf(all, "worker")} busy</span>
       </p>
+      {finalProofs > 0 && <p class="note">Besides, the node makes {countOf(finalProofs, "final proof")} for L1.</p>}
       <ul class="running">{now.running.map((job) => <Running key={`${job.kind}${job.block}`} {...job} />)}</ul>
       <dl>
         {now.idle !== null && (
@@ -262,7 +264,7 @@ export const WorkPanel = () => {
   )
 }
 
-const marks = { running: "●", starting: "◐", waiting: "◐", stopped: "○" } as const
+const marks = { running: "●", starting: "◐", waiting: "◐", stopped: "○", unknown: "?" } as const
 
 export const RolesPanel = () => {
   const now = node.value
@@ -270,12 +272,15 @@ export const RolesPanel = () => {
   return (
     <Panel title="Roles">
       <ul class="roles">
-        {now.roles.map(({ name, state }) => (
-          <li key={name}>
-            <span aria-hidden="true">{marks[state]}</span> {name}
-            {state !== "running" && <b>{state}</b>}
-          </li>
-        ))}
+        {now.roles.map(({ name, state }) => {
+          const shown = goneSince.value === null ? state : "unknown"
+          return (
+            <li key={name}>
+              <span aria-hidden="true">{marks[shown]}</span> {name}
+              {shown !== "running" && <b>{shown}</b>}
+            </li>
+          )
+        })}
       </ul>
       <ul>
         {now.roles.filter(({ restarts }) => restarts > 0).map(({ lastFailure, name, restarts }) => (

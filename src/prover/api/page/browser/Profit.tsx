@@ -110,6 +110,13 @@ const History = (props: HistoryProps): VNode => {
   const [top, bottom] = [Math.max(1, ...sizes), Math.min(0, ...sizes)]
   const yOf = (size: number): number => 98 * (top - size) / (top - bottom)
   const outline = (x: number): string => `M${x + 0.15} ${yOf(0)}h.7V${yOf(sizes[x]!)}h-.7z`
+  const at = picked.value < 0 ? bars.length - 1 : picked.value
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const next = { ArrowLeft: at - 1, ArrowRight: at + 1, Home: 0, End: bars.length - 1 }[event.key]
+    if (next === undefined) return
+    event.preventDefault()
+    picked.value = Math.min(Math.max(next, 0), bars.length - 1)
+  }
   return (
     <Panel title={scales[props.by].title}>
       <p class="note">
@@ -120,8 +127,14 @@ const History = (props: HistoryProps): VNode => {
         class="bars"
         viewBox={`0 0 ${bars.length} 100`}
         preserveAspectRatio="none"
-        role="img"
-        aria-label={known.map(describe).join(", ")}
+        tabindex={0}
+        role="slider"
+        aria-label={scales[props.by].title}
+        aria-valuemin={0}
+        aria-valuemax={bars.length - 1}
+        aria-valuenow={at}
+        aria-valuetext={describe(bars[at]!)}
+        onKeyDown={onKeyDown}
       >
         {bars.map((bar, x) => (
           <g key={x} class={bar === bars.at(picked.value) ? "picked" : ""} onPointerEnter={() => (picked.value = x)}>

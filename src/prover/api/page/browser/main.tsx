@@ -5,7 +5,7 @@ import { computed, effect } from "@preact/signals"
 import { render } from "preact"
 import { connect, goneSince, node, peers, scene } from "./Connection.ts"
 import { ForestFigure } from "./ForestFigure.tsx"
-import { titleOf } from "../../../../platform/monitor/browser/Parts.tsx"
+import { Figures, titleOf } from "../../../../platform/monitor/browser/Parts.tsx"
 import { Health, verdict } from "./Health.tsx"
 import { chainId, Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { EarningsPanel, PeersPanel, PricePanel, RolesPanel, SettlingPanel, WorkPanel } from "./Panels.tsx"
@@ -25,22 +25,24 @@ const Page = () => (
         </p>
       )}
     </header>
-    <main class={goneSince.value === null ? "" : "gone"}>
+    <main>
       <Health />
-      {hasBlocks.value && (
-        <section aria-label="Proof forest">
-          <ForestFigure />
-        </section>
-      )}
-      <div class="panels">
-        <ProfitPanels />
-        <SettlingPanel />
-        <EarningsPanel />
-        <PricePanel />
-        <WorkPanel />
-        <PeersPanel />
-        <RolesPanel />
-      </div>
+      <Figures from={node.value ? goneSince.value : null}>
+        {hasBlocks.value && (
+          <section aria-label="Proof forest">
+            <ForestFigure />
+          </section>
+        )}
+        <div class="panels">
+          <ProfitPanels />
+          <SettlingPanel />
+          <EarningsPanel />
+          <PricePanel />
+          <WorkPanel />
+          <PeersPanel />
+          <RolesPanel />
+        </div>
+      </Figures>
     </main>
   </>
 )
@@ -52,5 +54,5 @@ effect(() => {
   document.title = titleOf(verdict.value)
   chainId.value = node.value?.chainId ?? 0
 })
-connect("/api/v1/events")
+void connect("/api/v1/events")
 render(<Page />, document.getElementById("page")!)
