@@ -80,13 +80,13 @@ describe("lignum validator", () => {
       )
       assert.strictEqual(yield* Effect.promise(() => chain.readContract({ address: registry, abi: checkpointRegistryAbi, functionName: "headId" })), child.id)
 
-      // One block for each number: within one input, and across runs with a record.
+      // One block for each number: also across runs, with the record beside the key or with a named one.
       const requestFor = (changes) => JSON.stringify({ checkpoint: Schema.encodeSync(Checkpoint)(new Checkpoint({ ...child, ...changes })) })
       const withRecord = (line) =>
         Effect.scoped(Effect.gen(function*() {
           return yield* (yield* checkpointSigner(keyFiles[2], at("rollup.json"), yield* openSigningRecord(at("record.db"))))(line)
         }))
-      for (const sign of [yield* checkpointSigner(keyFiles[2], at("rollup.json")), withRecord]) {
+      for (const sign of [(line) => Effect.scoped(certify(keyFiles[2], line)), withRecord]) {
         yield* sign(requestFor({}))
         yield* sign(requestFor({ parent: genesis }))
         for (const other of [{ blockHash: toHex32(9n) }, { totalProverFees: 10n ** 21n }]) {
@@ -101,7 +101,7 @@ describe("lignum validator", () => {
         const revert = { account: stateUpdate, address: registry, abi: checkpointRegistryAbi, functionName: "revertTo", args: [genesis, 0n] }
         await chain.waitForTransactionReceipt({ hash: await wallet.writeContract(revert) })
       })
-      for (const sign of [yield* checkpointSigner(keyFiles[2], at("rollup.json")), withRecord]) {
+      for (const sign of [(line) => Effect.scoped(certify(keyFiles[2], line)), withRecord]) {
         yield* sign(requestFor({ parent: child.id, number: 12 }))
         const replacement = JSON.parse(yield* sign(requestFor({ parent: genesis, blockHash: toHex32(9n) })))
         yield* sign(requestFor({ parent: replacement.id, number: 12, blockHash: toHex32(9n) }))

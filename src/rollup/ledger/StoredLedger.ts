@@ -100,7 +100,7 @@ export interface StoredLedger<State> {
  * every write is flushed to the disk, and other processes are locked out.
  */
 export const layerLedgerFile = (filename: string): Layer.Layer<SqlClient.SqlClient, SqliteOpenError> =>
-  layerSqlite(filename, { synchronous: "FULL", exclusive: true, busyTimeout: "1 second" })
+  layerSqlite(filename, { synchronous: "EXTRA", exclusive: true, busyTimeout: "1 second" })
 
 /** Numbers of items to read at once. A block's data may have some hundred kilobytes. */
 const headersAtOnce = 64

@@ -1,14 +1,15 @@
 /**
  * Signs checkpoints for a validator, so that a rollup in any language can collect certificates (CP-2).
  */
-import { Effect, Schema } from "effect"
+import { Effect, Schema, type Scope } from "effect"
+import { realpathSync } from "node:fs"
 import { CertifiedCheckpoint, Checkpoint, checkpointDigest, QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { CheckpointId } from "../../domain/Hash.ts"
 import { addSignature, certifyDigest } from "../../domain/QuorumCertificate.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
 import { readCertification } from "./Certification.ts"
 import { readValidatorKey } from "../ValidatorKeyFile.ts"
-import { recordInMemory, type SigningRecord } from "../validator/SigningRecord.ts"
+import { openSigningRecord, type SigningRecord } from "../validator/SigningRecord.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
 import { commandClient, L1Client } from "../../chains/l1/L1Client.ts"
 
@@ -25,17 +26,24 @@ const Request = Schema.fromJsonString(Schema.Struct({ checkpoint: Checkpoint, ce
 /** A certified checkpoint, with the id that the next checkpoint has as its parent. */
 const Answer = Schema.fromJsonString(Schema.Struct({ id: CheckpointId, ...CertifiedCheckpoint.fields }))
 
+/** A link to the key leads to the same record. */
+const recordBeside = (keyFile: string): Effect.Effect<SigningRecord, CheckpointUnsigned, Scope.Scope> =>
+  Effect.mapError(Effect.suspend(() => openSigningRecord(`${realpathSync(keyFile)}.signed.db`)), ({ message }) => {
+    return new CheckpointUnsigned({ reason: `${message} To keep the record of signatures elsewhere, pass --record FILE` })
+  })
+
 /**
  * Returns a function that adds a validator's signature to a checkpoint, from JSON to JSON.
  *
  * It signs one block for each number, until L1 reverts: a sequencer may then replace blocks (CP-4).
  *
  * @param config the deployed rollup's configuration
- * @param record remembers what the key has signed. Default: only the returned function remembers it.
+ * @param given remembers what the key has signed. Default: the file `KEY_FILE.signed.db`, until the scope closes.
  */
 export const checkpointSigner = Effect.fn("checkpointSigner")(
-  function*(keyFile: string, config: string, record: SigningRecord = recordInMemory()) {
+  function*(keyFile: string, config: string, given?: SigningRecord) {
     const { publicKey, secretKey } = yield* readValidatorKey(keyFile)
+    const record = given ?? (yield* recordBeside(keyFile))
     const connect = Effect.flatMap(readRollupFile(config), ({ l1 }) => commandClient(l1))
     let client: L1Client["Service"] | undefined
 

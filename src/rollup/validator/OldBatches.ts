@@ -4,10 +4,10 @@
 import { Effect, Option, Schema } from "effect"
 import { existsSync, realpathSync } from "node:fs"
 import { resolve } from "node:path"
-import { DatabaseSync } from "node:sqlite"
 import { Batch } from "../../domain/source/Batch.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { describeError } from "../../platform/errors/InnermostReason.ts"
+import { readUntouched } from "../../platform/formats/SqliteFormat.ts"
 
 export interface OldBatches {
   readonly path: string
@@ -17,18 +17,14 @@ export interface OldBatches {
 
 const decode = Schema.decodeUnknownOption(Schema.fromJsonString(Batch))
 
-const read = (path: string, first: number, last: number): ReadonlyArray<Batch> => {
-  const database = new DatabaseSync(path, { readOnly: true })
-  try {
+const read = (path: string, first: number, last: number): ReadonlyArray<Batch> =>
+  readUntouched(path, (database) => {
     // A view of that name would run a query of the file's author.
     const isTable = database.prepare("PRAGMA table_list(batch)").get()?.type === "table"
     if (!isTable) throw new Error("it has no table of batches")
     const rows = database.prepare("SELECT json FROM batch WHERE number BETWEEN ? AND ? AND length(json) < 4096 LIMIT ?")
     return rows.all(first, last, Math.max(last - first + 1, 0)).flatMap(({ json }) => Option.toArray(decode(json)))
-  } finally {
-    database.close()
-  }
-}
+  })
 
 /** @param data the validator's own folder */
 export const openOldBatches = Effect.fnUntraced(function*(

@@ -45,7 +45,7 @@ const expectSame = (block: string, checkpoint: Checkpoint): Effect.Effect<void, 
     : Effect.fail(new SignedAnother({ number: checkpoint.number, block, noun: "block" }))
 
 export const layerRecordFile = (file: string): Layer.Layer<SqlClient.SqlClient, SqliteOpenError> => {
-  return layerSqlite(file, { synchronous: "FULL" })
+  return layerSqlite(file, { synchronous: "EXTRA" })
 }
 
 export const createSignedTable = (sql: SqlClient.SqlClient): Effect.Effect<unknown, SqlError.SqlError> => {
@@ -72,19 +72,3 @@ export const openSigningRecord = Effect.fnUntraced(function*(
     }
   }
 })
-
-/** For `lignum validator certify` without a file. */
-export const recordInMemory = (): SigningRecord => {
-  const signed = new Map<string, string>()
-  const highest = new Map<string, number>()
-  return {
-    highest: (by) => Effect.sync(() => highest.get(nameOf(by)) ?? 0),
-    note: (by, checkpoint) =>
-      Effect.suspend(() => {
-        const key = `${nameOf(by)} ${checkpoint.number}`
-        if (!signed.has(key)) signed.set(key, blockOf(checkpoint))
-        highest.set(nameOf(by), Math.max(highest.get(nameOf(by)) ?? 0, checkpoint.number))
-        return expectSame(signed.get(key)!, checkpoint)
-      })
-  }
-}

@@ -5,7 +5,7 @@ import { toHex32, zeroAddress } from "../../../src/domain/Hash.ts"
 import { validatorKeys } from "../../../src/laboratory/Certificates.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { Signer } from "../../../src/rollup/validator/Signer.ts"
-import { openSigningRecord, recordInMemory } from "../../../src/rollup/validator/SigningRecord.ts"
+import { openSigningRecord } from "../../../src/rollup/validator/SigningRecord.ts"
 import { noTrace } from "../../../src/rollup/validator/SigningTrace.ts"
 import { SlashingProtection } from "../../../src/rollup/validator/SlashingProtection.ts"
 import { database } from "./committee.ts"
@@ -101,10 +101,8 @@ test("a signature that is repeated after a revert binds beyond that revert", fun
   assert.isTrue(yield* Effect.isFailure(protection.note(rival, 1, 1)))
 })
 
-for (const [where, open] of [["a file", openSigningRecord(":memory:")], ["memory", Effect.sync(recordInMemory)]]) {
-  test(`a sequencer's validator with a record in ${where} signs one block for a number`, function*() {
-    const record = yield* open
-    yield* Effect.replicateEffect(record.note(signatory, checkpoint), 2)
-    assert.strictEqual((yield* Effect.flip(record.note(signatory, rival)))._tag, "SignedAnother")
-  })
-}
+test("a sequencer's validator signs one block for a number", function*() {
+  const record = yield* openSigningRecord(":memory:")
+  yield* Effect.replicateEffect(record.note(signatory, checkpoint), 2)
+  assert.strictEqual((yield* Effect.flip(record.note(signatory, rival)))._tag, "SignedAnother")
+})
