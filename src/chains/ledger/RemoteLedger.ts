@@ -9,8 +9,8 @@ import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
 import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Duration, Effect, identity, Layer, Option, Schema, Stream, Struct } from "effect"
 import { HttpClient, HttpClientRequest, type HttpClientResponse } from "effect/http"
-import { type AgentOptions, globalAgent } from "node:http"
 import { limitAgeIn } from "../../platform/net/ConnectionAge.ts"
+import { proxyEnv } from "../../platform/net/GzipFetch.ts"
 import { createGunzip } from "node:zlib"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { Header } from "../../domain/Block.ts"
@@ -190,9 +190,6 @@ export const make = (url: string, change: (server: Ledger) => Ledger = identity)
   const silence = urls.length === 1 ? silentFor : silentAmongSeveral
   return Effect.map(Effect.forEach(urls, (each) => Effect.map(makeServer(each, silence), change)), failover)
 }
-
-/** Node gives only its global agent the proxy, if `NODE_USE_ENV_PROXY` or `--use-env-proxy` asks for one. */
-const { proxyEnv } = (globalAgent as { readonly options?: AgentOptions }).options ?? {}
 
 /**
  * Follows no redirects. Otherwise a ledger could make the node send requests to services in the operator's own network.

@@ -2,7 +2,6 @@
  * Prepares the process for a program that runs until it is told to stop.
  */
 import { Effect, type Scope } from "effect"
-import { limitAgeInFetch } from "../net/ConnectionAge.ts"
 import { printOnlyLog } from "./StandardStreams.ts"
 
 /** Handles a signal until the scope closes. */
@@ -29,7 +28,6 @@ export const lasting = <A, E, R>(command: Effect.Effect<A, E, R>): Effect.Effect
   Effect.scoped(Effect.gen(function*() {
     printOnlyLog()
     yield* outliveTerminal
-    yield* limitAgeInFetch
     for (const signal of ["SIGINT", "SIGTERM"] as const) {
       yield* onSignal(signal, yield* Effect.cached(Effect.logInfo(`got ${signal}, and stops`)))
     }

@@ -34,7 +34,7 @@ export const isPreferredNode: (version: string) => boolean = hasFixOf(firstPrefe
 /** Says why a version of Node is unsafe, and what to install. Undefined for a version with the fix. */
 export const unpatchedWarning = (version: string): string | undefined =>
   isPatchedNode(version) ? undefined : (
-    `Node ${version} lacks the fix of CVE-2026-111497, so an L1 provider or another server could run its own code ` +
+    `Node ${version} lacks the fix of CVE-2026-111497, so a hostile folder of Groth16 keys could run its own code ` +
     `in this process. Install Node ${firstPatched.map((each) => each.join(".")).join(", ")} or a later release of ` +
     "one of these lines from https://nodejs.org"
   )

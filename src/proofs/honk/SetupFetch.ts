@@ -7,6 +7,7 @@ import { Effect, Schema } from "effect"
 import { copyFile, mkdir, open, readFile, rename, stat } from "node:fs/promises"
 import path from "node:path"
 import { type Curve, curves } from "snarkjs"
+import { gzipFetch } from "../../platform/net/GzipFetch.ts"
 import { compressedLength, pointLength, setupFiles, trustedSetup } from "./Setup.ts"
 
 /** Where the points are published. */
@@ -40,7 +41,8 @@ const sizeOf = (file: string) => stat(file).then(({ size }) => size, () => 0)
 const download = async (file: string, length: number, { from, onProgress }: FetchOptions, signal: AbortSignal): Promise<void> => {
   let written = await sizeOf(file)
   if (written >= length) return
-  const response = await fetch(from, { headers: { range: `bytes=${written}-${length - 1}` }, signal })
+  const headers = { "accept-encoding": "identity", "range": `bytes=${written}-${length - 1}` }
+  const response = await gzipFetch(from, { headers, signal })
   if (response.body === null || !(response.status === 206 || (response.status === 200 && written === 0))) {
     throw new Error(`${from} answered with status ${response.status}`)
   }

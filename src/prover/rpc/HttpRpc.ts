@@ -3,8 +3,9 @@
  * change nothing.
  */
 import { Cause, type Context, type Duration, Effect, Layer, Runtime, Schema, type Scope } from "effect"
-import { FetchHttpClient, type HttpRouter } from "effect/http"
+import type { HttpRouter } from "effect/http"
 import { type Rpc, RpcClient, RpcClientError, type RpcGroup, RpcSerialization, RpcServer } from "effect/rpc"
+import * as PasswordClient from "../../platform/net/PasswordClient.ts"
 import { listenHttp } from "../../platform/net/HttpListener.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { handlersOf, type RoleShape } from "./RoleService.ts"
@@ -71,7 +72,7 @@ export const callOverHttp = <Rpcs extends Rpc.Any, A, E>(
 ): Effect.Effect<A, E | NodeUnreachable> => {
   const unreachable = (reason: string) => new NodeUnreachable({ url, reason })
   const protocol = RpcClient.layerProtocolHttp({ url: `${url.replace(/\/+$/, "")}${path}` }).pipe(
-    Layer.provide([FetchHttpClient.layer, RpcSerialization.layerNdjson])
+    Layer.provide([PasswordClient.layer, RpcSerialization.layerNdjson])
   )
   const client = RpcClient.make(group) as Effect.Effect<RpcClient.RpcClient<Rpcs, RpcClientError.RpcClientError>, never, RpcClient.Protocol | Scope.Scope>
   return client.pipe(

@@ -7,7 +7,6 @@ import { createServer } from "node:http"
 import { vi } from "vitest"
 import { layerKeptHttp } from "../../../src/chains/ledger/RemoteLedger.ts"
 import { httpProvider } from "../../../src/chains/l1/providers/HttpProvider.ts"
-import { limitAgeInFetch } from "../../../src/platform/net/ConnectionAge.ts"
 import { movingAddress } from "../../support/movingAddress.ts"
 
 /** A server that keeps its connections, and answers with its name. */
@@ -21,7 +20,7 @@ const serverNamed = Effect.fnUntraced(function*(name: string) {
 })
 
 const clients = {
-  "an L1 provider": (url) => Effect.as(limitAgeInFetch, httpProvider(url).request({ method: "eth_chainId" })),
+  "an L1 provider": (url) => Effect.succeed(httpProvider(url).request({ method: "eth_chainId" })),
   "a chain's node": (url) =>
     Effect.map(HttpClient.HttpClient, (client) => Effect.map(Effect.flatMap(client.get(url), ({ json }) => json), ({ result }: any) => result))
 }

@@ -2,6 +2,9 @@
  * What the L1 provider answers. It is somebody else's server: it may be broken, and it may lie.
  */
 import { Clock, Context, Effect, Layer, Option, Schema } from "effect"
+import { once } from "node:events"
+import { createServer } from "node:http"
+import { json } from "node:stream/consumers"
 import { type Abi, type AbiFunction, concat, encodeErrorResult, encodeFunctionResult, multicall3Abi, toFunctionSelector, zeroAddress } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import { Wei } from "../../../../src/domain/Amount.ts"
@@ -15,7 +18,6 @@ import type { Decoder } from "../Decoder.ts"
 import { print } from "../Json.ts"
 import { l1Events } from "./events.ts"
 
-const url = "http://l1.invalid"
 const hash = toHex32(7n)
 const newest = { number: 7, hash, timestamp: 1_000n }
 const amounts = Schema.BigInt.check(Schema.isGreaterThanOrEqualToBigInt(0n))
@@ -250,23 +252,18 @@ const readings: Readonly<Record<string, Operation[1]>> = {
 /** The port to L1 with a provider that this program is. */
 const withProvider = Effect.gen(function*() {
   let changed: { readonly request: string; readonly body: Uint8Array } | undefined
-  const before = globalThis.fetch
+  const server = createServer(async (asked, response) => {
+    const { id, method, params } = await json(asked)
+    const data = method === "eth_call" ? params[0].data : undefined
+    const request = data === undefined ? method : data.includes(hasFlagged) ? signalCall : `eth_call ${data.slice(0, 10)}`
+    const body = changed?.request === request ? changed.body : JSON.stringify({ jsonrpc: "2.0", id, result: answerTo(request, params) })
+    response.setHeader("content-type", "application/json").end(body)
+  })
   yield* Effect.acquireRelease(
-    Effect.sync(() => {
-      globalThis.fetch = (_, init) => {
-        const { id, method, params } = JSON.parse(String(init?.body)) as {
-          readonly id: number
-          readonly method: string
-          readonly params: ReadonlyArray<{ readonly data: string }>
-        }
-        const data = method === "eth_call" ? params[0]!.data : undefined
-        const request = data === undefined ? method : data.includes(hasFlagged) ? signalCall : `eth_call ${data.slice(0, 10)}`
-        const body = changed?.request === request ? changed.body : JSON.stringify({ jsonrpc: "2.0", id, result: answerTo(request, params) })
-        return Promise.resolve(new Response(body as BodyInit, { headers: { "content-type": "application/json" } }))
-      }
-    }),
-    () => Effect.sync(() => (globalThis.fetch = before))
+    Effect.promise(() => once(server.listen(0, "127.0.0.1"), "listening")),
+    () => Effect.sync(() => server.close().closeAllConnections())
   )
+  const url = `http://127.0.0.1:${server.address().port}`
   const built = yield* Layer.build(Layer.provide(
     ViemL1.layer,
     Layer.succeed(ViemL1.ViemL1Options, {

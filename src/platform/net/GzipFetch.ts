@@ -1,0 +1,63 @@
+/**
+ * A `fetch` that decodes only gzip. Node's own decodes whatever a server sends, also Brotli, whose decoder lets that
+ * server run code in an unpatched Node (CVE-2026-111497).
+ */
+import { once } from "node:events"
+import * as Http from "node:http"
+import * as Https from "node:https"
+import { pipeline, Readable } from "node:stream"
+import { createGunzip } from "node:zlib"
+import { limitAgeIn } from "./ConnectionAge.ts"
+
+/** Node gives only its global agent the proxy, if `NODE_USE_ENV_PROXY` or `--use-env-proxy` asks for one. */
+export const { proxyEnv } = (Http.globalAgent as { readonly options?: Http.AgentOptions }).options ?? {}
+
+/** An idle connection is closed before a usual server would close it. */
+const kept = { proxyEnv, keepAlive: true, timeout: 4_000 }
+const agents = { http: new Http.Agent(kept), https: new Https.Agent(kept) }
+Object.values(agents).forEach(limitAgeIn)
+
+const statusesWithoutBody: ReadonlyArray<number> = [204, 205, 304]
+const mostRedirects = 5
+
+const bodyOf = (answer: Http.IncomingMessage): ReadableStream | null => {
+  if (statusesWithoutBody.includes(answer.statusCode!)) {
+    answer.resume()
+    return null
+  }
+  const isGzip = /^(x-)?gzip$/i.test(answer.headers["content-encoding"] ?? "")
+  return Readable.toWeb(isGzip ? pipeline(answer, createGunzip(), () => {}) : answer) as ReadableStream
+}
+
+/** Other redirects would turn a request with a body into one without. */
+const isFollowed = (status: number, method: string): boolean => [307, 308].includes(status) || (method === "GET" && [301, 302, 303].includes(status))
+
+const bytesOf = async (body: RequestInit["body"]): Promise<string | Buffer | undefined> =>
+  typeof body === "string" || body == null ? body ?? undefined : Buffer.from(await new Response(body).arrayBuffer())
+
+/** @param isDirect whether to avoid a proxy for plain HTTP */
+export const gzipFetch = async (address: URL | string, init: RequestInit = {}, isDirect = false): Promise<Response> => {
+  const { method = "GET", signal } = init
+  const body = await bytesOf(init.body)
+  const given = Object.fromEntries(new Headers(init.headers))
+  const headers: Record<string, string> = { "accept": "*/*", "accept-encoding": "gzip", "user-agent": "lignum", ...given }
+  let url = new URL(address)
+  for (let redirects = 0;; redirects++) {
+    const isSecure = url.protocol === "https:"
+    const { request } = isSecure ? Https : Http
+    const agent = isSecure ? agents.https : isDirect ? new Http.Agent() : agents.http
+    // An error after the headers reaches the caller through the answer's body.
+    const sent = request(url, { method, headers, agent, signal: signal ?? undefined }).on("error", () => {}).end(body)
+    const [answer] = await once(sent, "response") as [Http.IncomingMessage]
+    sent.on("error", (error) => answer.destroy(error))
+    const { location } = answer.headers
+    const status = answer.statusCode!
+    if (location === undefined || !isFollowed(status, method) || redirects === mostRedirects) {
+      return new Response(bodyOf(answer), { status, headers: answer.headers as Record<string, string> })
+    }
+    answer.destroy()
+    const next = new URL(location, url)
+    if (next.origin !== url.origin) delete headers["authorization"]
+    url = next
+  }
+}
