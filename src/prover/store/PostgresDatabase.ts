@@ -16,7 +16,7 @@ import { diagnose, type Diagnosis, explanationOf, isForbidden, unfit } from "./p
 import { readLibpqUrl, withScramPassword } from "./postgres/LibpqUrl.ts"
 import type { Client } from "./postgres/Requirements.ts"
 import { clientOf, OnAnswer, Sessions } from "./postgres/Sessions.ts"
-import { readTransports } from "./postgres/TlsSettings.ts"
+import { isPrivateHost, readTransports } from "./postgres/TlsSettings.ts"
 import { makeUnreadableRows } from "./UnreadableRows.ts"
 
 /** The hosts' Postgres cannot be used: it does not answer, refuses the user, or has no room. Nothing was changed. */
@@ -77,7 +77,8 @@ const connect = Effect.fnUntraced(function*(given: Redacted.Redacted<string>, cl
   const orRefuse = <A>(result: Result.Result<A, string>) =>
     Effect.mapError(Effect.fromResult(result), (reason) => unusable(given, { reason, isTransient: false }))
   const { ignored, url } = yield* orRefuse(readLibpqUrl(Redacted.value(given)))
-  const transports = yield* orRefuse(readTransports(url, process.env))
+  const isPrivate = yield* Effect.promise(() => isPrivateHost(url))
+  const transports = yield* orRefuse(readTransports(url, process.env, isPrivate))
   const attempt = Effect.fnUntraced(function*({ href }: URL) {
     const sessions = yield* Sessions.make(Redacted.make(href), transports, client)
     yield* Effect.timeoutOrElse(sessions.admission.open, { duration: within, orElse: () => Effect.fail(unfit(timedOut)) })

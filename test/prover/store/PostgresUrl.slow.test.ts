@@ -7,6 +7,7 @@ import { Duration, Effect, FileSystem, Layer, Logger, Redacted, Result } from "e
 import { startPostgres } from "../../../src/devnet/PostgresServer.ts"
 import { Database } from "../../../src/prover/store/Database.ts"
 import { readLibpqUrl } from "../../../src/prover/store/postgres/LibpqUrl.ts"
+import { isPrivateHost, readTransports } from "../../../src/prover/store/postgres/TlsSettings.ts"
 import { layer, tryConnecting } from "../../../src/prover/store/PostgresDatabase.ts"
 
 describe("a Postgres URL", () => {
@@ -28,6 +29,20 @@ describe("a Postgres URL", () => {
     ["ssl=true&sslmode=require&connect_timeout=5", []]
   ])("with %s is taken", (query, ignored) => {
     assert.deepStrictEqual(Result.getOrThrow(readLibpqUrl(`postgres://user@host/name?${query}`)).ignored, ignored)
+  })
+
+  // Nothing connects to these addresses.
+  it.each([
+    ["localhost/name", [false, "plain"]],
+    ["10.1.2.3/name", [false, "plain"]],
+    ["[fd12::1]/name", [false, "plain"]],
+    ["203.0.113.7/name", [true]],
+    ["10.1.2.3/name?host=203.0.113.7", [true]],
+    ["203.0.113.7/name?sslmode=disable", ["plain"]]
+  ])("at %s checks the server's certificate unless the network is private", async (place, checks) => {
+    const url = new URL(`postgres://user@${place}`)
+    const transports = Result.getOrThrow(readTransports(url, {}, await isPrivateHost(url)))
+    assert.deepStrictEqual(transports.map((tls) => tls === false ? "plain" : tls.rejectUnauthorized), checks)
   })
 
   it.live("reaches the server in each of libpq's forms, and warns of a parameter without effect", () =>

@@ -81,7 +81,9 @@ const lacksDatabase = ({ code, text }: Failure): boolean =>
 /** The reason of a failure that waiting does not end, as far as it is a known one. */
 const lastingReason = (failure: Failure): string | undefined => {
   const { code, error, isFromServer, text } = failure
-  if (lacksTls(failure)) return "the server offers no TLS, which the URL demands; enable it, or change sslmode"
+  if (lacksTls(failure)) {
+    return "the server offers no TLS, which sslmode demands, by default beyond private networks; enable it, or change sslmode"
+  }
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") {
     return `its certificate is for another host (${text}); connect by that name, or use sslmode=verify-ca`
   }

@@ -1,15 +1,19 @@
 /**
  * Reads the TLS settings of a Postgres URL as libpq does. The driver knows only whether to use TLS,
  * and would check every certificate against the public authorities.
+ *
+ * The database controls all hosts. So beyond private networks, the default mode is `verify-full`, and not `prefer`.
  */
 import { Result } from "effect"
 import { X509Certificate } from "node:crypto"
+import { lookup } from "node:dns/promises"
 import { existsSync, readFileSync, statSync } from "node:fs"
 import { isIP } from "node:net"
 import { join } from "node:path"
 import * as Tls from "node:tls"
 import { isExposed } from "../../../platform/config/Exposure.ts"
 import { systemFault } from "../../../platform/errors/SystemFault.ts"
+import { zoneOf } from "../../gossip/discovery/AddressRule.ts"
 
 /** A way to connect: with these options of TLS, or without TLS. */
 export type Transport = Tls.ConnectionOptions | false
@@ -64,10 +68,10 @@ class Parameters {
   }
 }
 
-const modeOf = (parameters: Parameters): Result.Result<Mode, string> => {
+const modeOf = (parameters: Parameters, isPrivate: boolean): Result.Result<Mode, string> => {
   const trustsSystem = parameters.get("sslrootcert") === "system"
   const inUrl = parameters.inUrl("sslmode") ?? (parameters.inUrl("ssl") === "true" ? "require" : undefined)
-  const given = inUrl ?? parameters.get("sslmode") ?? (trustsSystem ? "verify-full" : "prefer")
+  const given = inUrl ?? parameters.get("sslmode") ?? (isPrivate && !trustsSystem ? "prefer" : "verify-full")
   const mode = modes.find((each) => each === given)
   if (mode === undefined) return Result.fail(`sslmode is "${given}", but must be one of ${modes.join(", ")}`)
   // libpq refuses `require` and `verify-ca` here. The full check does all that they ask for.
@@ -132,12 +136,20 @@ const tlsOptions = (parameters: Parameters, mode: Mode): Result.Result<Tls.Conne
     return { ...options, secureContext }
   })
 
+const hostOf = (url: URL): string => url.searchParams.getAll("host").at(-1) || url.hostname
+
+/** Whether all addresses of the URL's host are in private networks. A name that cannot be resolved is not. */
+export const isPrivateHost = async (url: URL): Promise<boolean> => {
+  const found = await lookup(hostOf(url).replace(/^\[|\]$/g, "") || "localhost", { all: true }).catch(() => [])
+  return found.length > 0 && found.every(({ address }) => !["public", "reserved"].includes(zoneOf(address)))
+}
+
 /** The ways to connect that a URL allows. Fails with the reason if its settings or their files are wrong. */
-export const readTransports = (url: URL, variables: Variables): Result.Result<Transports, string> =>
+export const readTransports = (url: URL, variables: Variables, isPrivate: boolean): Result.Result<Transports, string> =>
   Result.gen(function*() {
     const parameters = new Parameters(url, variables)
-    const mode = yield* modeOf(parameters)
-    const isUnixSocket = /^(\/|%2f)/i.test(parameters.inUrl("host") ?? url.hostname)
+    const mode = yield* modeOf(parameters, isPrivate)
+    const isUnixSocket = /^(\/|%2f)/i.test(hostOf(url))
     if (mode === "disable" || isUnixSocket) return [false] as const
     const tls = yield* tlsOptions(parameters, mode)
     return mode === "allow" ? [false, tls] as const : mode === "prefer" ? [tls, false] as const : [tls] as const
