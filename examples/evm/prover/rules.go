@@ -4,7 +4,6 @@ package main
 import (
 	"errors"
 	"log"
-	"os"
 
 	"github.com/ethereum/go-ethereum/params"
 )
@@ -28,19 +27,13 @@ type chainRules struct {
 }
 
 func parseRules(args []string) (chainRules, error) {
-	usage := errors.New("usage: prover dev|dev-amsterdam|mainnet [--withdrawals=refuse|--withdrawals=allow]")
-	if len(args) < 1 || len(args) > 2 || chains[args[0]] == nil {
+	usage := errors.New("usage: prover dev|dev-amsterdam|mainnet --withdrawals=refuse|--withdrawals=allow. " +
+		"The manifest's command must state the rollup's rule, because withdrawals create ether")
+	if len(args) != 2 || chains[args[0]] == nil {
 		return chainRules{}, usage
 	}
-	rules := chainRules{ChainConfig: chains[args[0]]}
-	switch {
-	case len(args) == 1:
-		// A key folder that names no choice is older than the option, and its rollup keeps its rules.
-		_, err := os.Stat("manifest.json")
-		rules.allowWithdrawals = err == nil
-	case args[1] == "--withdrawals=allow":
-		rules.allowWithdrawals = true
-	case args[1] != "--withdrawals=refuse":
+	rules := chainRules{ChainConfig: chains[args[0]], allowWithdrawals: args[1] == "--withdrawals=allow"}
+	if !rules.allowWithdrawals && args[1] != "--withdrawals=refuse" {
 		return chainRules{}, usage
 	}
 	if rules.allowWithdrawals {

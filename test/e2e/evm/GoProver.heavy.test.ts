@@ -3,6 +3,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Array, Context, Effect, Schema, Stream } from "effect"
+import { execFileSync } from "node:child_process"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
@@ -68,12 +69,12 @@ test("proves a batch whose witnesses lack parts, or have headers in RLP", functi
   assert.strictEqual(yield* prove(geth, likeReth, { hasLedger: false }), "proven")
 })
 
-test("refuses withdrawals, unless the key folder allows them or is older than that choice", function*() {
+test("refuses withdrawals, unless the key folder allows them, and does not start without that choice", function*() {
   const geth = yield* startChain(devChain)
   yield* mint(geth)
   assert.include(yield* prove(geth, geth.url), "it has withdrawals")
   assert.strictEqual(yield* prove(geth, geth.url, { words: ["dev", "--withdrawals=allow"] }), "proven")
-  assert.strictEqual(yield* prove(geth, geth.url, { words: ["dev"] }), "proven")
+  assert.throws(() => execFileSync(buildGo("prover", "./prover"), ["dev"], { stdio: "pipe" }), /must state the rollup's rule/)
 })
 
 for (const [scheme, missing] of [["hash", []], ["path", ["missing parts of witnesses"]]]) {

@@ -43,7 +43,7 @@ const prove = (at, { header, parent }, blocks) => {
   const statement = { from: hashOf(parent), to: leaf.blockHash, work: pad(slice(sha256(packed), 0, 31)), leaves: [leaf] }
   writeFileSync(at("witness"), JSON.stringify(blocks))
   const request = { id: 1, request: "prove", statement, witness: { parent, header, data: { source: "evm" }, file: at("witness") }, output: at("proof") }
-  return JSON.parse(execFileSync(at("bin/prover"), ["dev"], { input: JSON.stringify(request) }).toString())
+  return JSON.parse(execFileSync(at("bin/prover"), ["dev", "--withdrawals=refuse"], { input: JSON.stringify(request) }).toString())
 }
 
 const checkRefusals = (at, batch) => {
