@@ -37,6 +37,8 @@ export class ProcessLost extends Schema.TaggedError<ProcessLost>()("ProcessLost"
 
 export interface ProcessOptions extends CommandSettings {
   readonly role: Role
+  /** Hears of a line that states a cost, and that is no message. */
+  readonly onUnreadCost?: (line: string) => void
 }
 
 export interface CommandProcess {
@@ -68,7 +70,7 @@ const shown = ({ progress, stage = "proving" }: Progress): Parameters<OnProgress
 
 /** Starts the command, and waits until it is ready. It ends with the scope. */
 export const startProcess = Effect.fnUntraced(function*(
-  { command, keys, niceness, recycleAfter = Infinity, role, system, timeouts, workers }: ProcessOptions
+  { command, keys, niceness, onUnreadCost, recycleAfter = Infinity, role, system, timeouts, workers }: ProcessOptions
 ): Effect.fn.Return<CommandProcess, ProcessLost, Scope.Scope> {
   const { now } = yield* SteadyTime.make
   const conversation = new Conversation({ keys, timeouts }, now())
@@ -95,7 +97,10 @@ export const startProcess = Effect.fnUntraced(function*(
   const onOutput = (line: string): void => {
     if (Deferred.isDoneUnsafe(lost)) return
     const heard = conversation.hear(line, now())
-    if (Result.isFailure(heard)) return lose(heard.failure)
+    if (Result.isFailure(heard)) {
+      if (/["']cost["']\s*:/.test(line)) onUnreadCost?.(line)
+      return lose(heard.failure)
+    }
     Queue.offerUnsafe(changed, undefined)
     if (conversation.isReady) Deferred.doneUnsafe(ready, Exit.void)
     noteIfSpent()
