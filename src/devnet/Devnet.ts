@@ -127,6 +127,7 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
     ...contracts,
     account: l1Accounts.sequencer,
     parameters: config.parameters,
+    advance: advanceFor(rulesOf(config.parameters)),
     signals,
     rebuild: Context.get(consensus, DevnetLedger).rebuild,
     // anvil has no reorganisations by itself.

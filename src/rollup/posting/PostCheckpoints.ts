@@ -10,13 +10,29 @@ import { L1Client } from "../../chains/l1/L1Client.ts"
 import { layerPayer } from "../../chains/l1/account/Payer.ts"
 import { PostingGetters } from "./PostingGetters.ts"
 import type { CertifiedCheckpoint } from "../../domain/Checkpoint.ts"
+import type { WithMarket } from "../../domain/contracts/MarketRules.ts"
 import type { CheckpointId } from "../../domain/Hash.ts"
+import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { CheckpointSource } from "./CheckpointSource.ts"
 import { type FeeAlarmOptions, watchFees } from "./FeeAlarm.ts"
 import { layerLedgerCheckpoints } from "./LedgerCheckpoints.ts"
 import { Poster, type PosterSettings } from "./Poster.ts"
 
-export interface PosterOptions extends PaidContracts, Omit<PosterSettings, "deployment">, FeeAlarmOptions {
+/** What limits the deposits into the settlement fund, whatever an L1 provider says. */
+export interface FundTerms {
+  readonly parameters: WithMarket
+  readonly advance: bigint
+}
+
+/** A program in JavaScript has no compiler that demands them. */
+export const expectFundTerms = (options: Partial<FundTerms>): Effect.Effect<void, ConfigurationUnusable> => {
+  const missing = (["parameters", "advance"] as const).find((name) => options[name] === undefined)
+  const reason = "this option is missing, so a lying L1 provider could make the program deposit too much. " +
+    "Pass the fields of `readDeployedRollup`"
+  return missing === undefined ? Effect.void : Effect.fail(new ConfigurationUnusable({ path: missing, reason }))
+}
+
+export interface PosterOptions extends PaidContracts, Omit<PosterSettings, "deployment" | keyof FundTerms>, FundTerms, FeeAlarmOptions {
   /**
    * Waits until a certified checkpoint continues L1's head, and returns a chain from that head. It is interrupted when
    * the head or the validators change. Default: the ledger's checkpoints.
@@ -44,7 +60,12 @@ const wait = Effect.succeed({ text: "the program's next certified checkpoint", i
  * blocks. So the fees of blocks that were dropped after a revert count towards those of the blocks that replace them.
  * If the contracts have a settlement fund, it keeps that at the advance plus the cost of the blocks that wait (RW-11).
  */
-export const postCheckpoints = (options: PosterOptions): Effect.Effect<never, never, L1 | LedgerSource | RollupView> =>
-  options.waiting === undefined
-    ? postFrom(layerLedgerCheckpoints(options.checkpointInterval), options)
-    : postFrom(Layer.succeed(CheckpointSource, { after: options.waiting, wait }), options)
+export const postCheckpoints = (
+  options: PosterOptions
+): Effect.Effect<never, ConfigurationUnusable, L1 | LedgerSource | RollupView> =>
+  Effect.andThen(
+    expectFundTerms(options),
+    options.waiting === undefined
+      ? postFrom(layerLedgerCheckpoints(options.checkpointInterval), options)
+      : postFrom(Layer.succeed(CheckpointSource, { after: options.waiting, wait }), options)
+  )

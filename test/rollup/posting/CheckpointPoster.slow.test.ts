@@ -59,7 +59,9 @@ describe("what the sequencers post and pay", () => {
 
       yield* Effect.gen(function*() {
         const ledger = yield* DevnetLedger
-        const posting = Effect.forkChild(postCheckpoints({ ...contracts, account: l1Accounts.sequencer }))
+        const options = { ...contracts, account: l1Accounts.sequencer, parameters: config.parameters }
+        assert.match((yield* Effect.flip(postCheckpoints(options))).message, /advance.*this option is missing/)
+        const posting = Effect.forkChild(postCheckpoints({ ...options, advance: 0n }))
         const first = yield* posting
         yield* registeredWhen((all) => all.at(-1)!.number >= 12n)
         const [head] = yield* checkpoints(0, 1)

@@ -23,7 +23,7 @@ deployed("RW-9: a poster credits debts in the real vault, past 256 blocks withou
   const rollup = { deployment: Schema.decodeSync(JoinFile)(its.json("join.json")), url: its.url }
   await Effect.promise(() => its.read(its.vault, "owed")).pipe(
     Effect.repeat({ until: (owed) => owed === 0n, schedule: Schedule.spaced("1 second") }),
-    Effect.raceFirst(postCheckpoints({ ...rollup, account, waiting: () => Effect.never })),
+    Effect.raceFirst(postCheckpoints({ ...rollup, account, parameters: {}, advance: 0n, waiting: () => Effect.never })),
     Effect.provide(layerView(rollup, account)),
     Effect.runPromise
   )
