@@ -1,13 +1,13 @@
 /**
  * The checks of `lignum check deployment` that ask whom a rollup's bridges trust.
  */
-import { Effect } from "effect"
+import { Effect, Schema } from "effect"
 import { deploymentRules } from "../../chains/l1/contracts/DeploymentCheck.ts"
 import type { Address } from "../../domain/Hash.ts"
 import type { Caution } from "../../prover/checks/Check.ts"
 import { type Doubt, doubtsOf } from "../../rollup/trust/Doubts.ts"
 import { type LineageOptions, readLineage } from "../../rollup/trust/Lineage.ts"
-import { type Check, Finding, Unchecked } from "./Findings.ts"
+import { type Check, Finding, type Result, Unchecked } from "./Findings.ts"
 
 const cure = "Audit that contract before you trust the rollup. " +
   "An upgrade with --resume-at disowns all earlier contracts."
@@ -54,3 +54,18 @@ export const trustChecks = Effect.fnUntraced(function*(
     checkOf("the verifiers' code", "verifierCode", doubts)
   ]
 })
+
+export class ContractsUnverified extends Schema.TaggedError<ContractsUnverified>()("ContractsUnverified", {
+  question: Schema.String,
+  reason: Schema.String
+}) {
+  override get message(): string {
+    return `the rollup has not passed, because it remains unverified ${this.question}: ${this.reason}`
+  }
+}
+
+/** A script takes exit code 0 for trust. So a check of the contracts that could not be made does not pass. */
+export const expectVerified = (results: ReadonlyArray<Result>): Effect.Effect<void, ContractsUnverified> => {
+  const open = results.find(({ unverified }) => unverified !== undefined)
+  return open === undefined ? Effect.void : Effect.fail(new ContractsUnverified({ question: open.unverified!, reason: open.reason! }))
+}

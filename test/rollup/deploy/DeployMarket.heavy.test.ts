@@ -76,7 +76,7 @@ describe("lignum deploy with a market", () => {
 
         configure({ l1: { ...l1, confirmations: 1 }, developmentKeys: true })
         const deployed = yield* Effect.promise(() => lignumHere(["deploy", "--config", at("rollup.json")]))
-        const checked = yield* Effect.promise(() => lignumHere(["check", "deployment", at("join.json"), "--l1", url]))
+        const checked = yield* Effect.promise(() => lignumHere(["check", "deployment", at("join.json"), "--l1", url, "--as-prover"]))
         assert.deepStrictEqual([deployed.code, checked.code], [0, 0])
         assert.match(deployed.stderr, /^▲ The rollup can be deployed, with .*\n\nWARN NO `market` SECTION/m)
         assert.match(checked.stdout, /^▲ .*WARNING about [^.]*the market[;.][^]*▲ the market: NO `market` SECTION/)

@@ -20,7 +20,8 @@ export const upgrade = async (rollup) => {
   await Steps.install(rollup, heading, review)
   // With the new join.json, a prover audits its last rewards, which the old contract has paid.
   await each(rollup.provers, (name) => rollup.start(name))
-  await rollup.run("team", `lignum check deployment join.json --l1 "$L1" --config rollup.json`)
+  const earlier = Array.from({ length: rollup.program - 1 }, (_, i) => `--keys keys-${i + 1}`).join(" ")
+  await rollup.run("team", `lignum check deployment join.json --l1 "$L1" --config rollup.json ${earlier}`)
 }
 
 export const withdrawSuccessor = async (rollup) => {
