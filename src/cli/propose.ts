@@ -12,7 +12,7 @@ import { executorOf } from "../rollup/decisions/GovernorReview.ts"
 import { type AnyDecision, type AnyProposal, encodeProposal, refuse } from "../rollup/decisions/Proposal.ts"
 import { draftHandOver, draftRoleChange, draftSuccessor, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
-import { type FileStep, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
+import { type FileStep, type L1Step, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
 import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Progress.ts"
 import { safeFileOf } from "../rollup/decisions/SafeFile.ts"
 import { keepCopy } from "../rollup/decisions/ReplacedFiles.ts"
@@ -20,9 +20,12 @@ import { draftSwitchOff, objectionsTo } from "../rollup/decisions/SwitchOff.ts"
 import { noteTimelock } from "../rollup/decisions/Timelocks.ts"
 import { openRollup, readProposal, rollupFlags } from "./support/deciding.ts"
 import { typedFlag } from "./support/typedFlag.ts"
+import { expectYes, yesFlag } from "./support/goOn.ts"
 import { toStderr, withSentences } from "./support/log.ts"
 import { rollupFile } from "./support/rollupFile.ts"
-import { type L1Client, withL1Client } from "../chains/l1/L1Client.ts"
+import { readAccountKind, unusedWarning } from "../chains/l1/contracts/Governance.ts"
+import { type L1Client, readL1, withL1Client } from "../chains/l1/L1Client.ts"
+import { isDevelopmentChain } from "../domain/DevelopmentChain.ts"
 import * as Shared from "./support/sharedFlags.ts"
 
 const output = {
@@ -178,14 +181,27 @@ const upgrade = Command.make(
   }])
 )
 
+/** The payee gets all that the vault has left, and no later step can change it. */
+const confirmPayee = Effect.fnUntraced(function*({ deployment }: RollupFiles, to: Address, yes: boolean): L1Step<void> {
+  if (isDevelopmentChain(deployment.chainId)) return
+  const kind = yield* readL1("reading the payee", (client) => readAccountKind(client, to))
+  if (kind.is !== "unused") return
+  yield* Effect.logWarning(unusedWarning(to))
+  yield* expectYes({ text: "Propose to send it the rollup's money?", otherwise: "nothing was sent" }, { yes })
+})
+
 const windDown = Command.make(
   "wind-down",
   {
     config: rollupFile,
     to: typedFlag("to", Address).pipe(Flag.withDescription("Account that gets the fund and the reserve")),
+    yes: yesFlag("Accept an account that has never been used on this L1"),
     ...output
   },
-  (flags) => write(flags, openConfig(flags.config), (files, registry) => draftWindDown(files, registry, flags.to))
+  ({ to, yes, ...flags }) =>
+    write(flags, openConfig(flags.config), (files, registry) => {
+      return Effect.andThen(confirmPayee(files, to, yes), draftWindDown(files, registry, to))
+    })
 ).pipe(
   Command.withDescription("Deploy and propose a successor that ends the rollup and returns its money"),
   Command.withExamples([{

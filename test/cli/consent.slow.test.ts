@@ -1,5 +1,5 @@
 // @module-tag realtime
-/** What `deploy` and `register` ask or refuse before a step that cannot be undone. */
+/** What commands ask or refuse before a step that cannot be undone. */
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
@@ -67,4 +67,24 @@ live("`register` pays no bond to a contract that is not lignum's, also with --ye
       assert.deepStrictEqual([refused.code, refused.stderr.includes(cause)], [2, true], refused.stderr)
     }
     assert.strictEqual(yield* sent, before)
+  }))
+
+live("a script locks a bond for a year only with --yes", ({ at, configuration, configure, deploy, url }) =>
+  Effect.gen(function*() {
+    configure({ parameters: { ...configuration.parameters, leaveDelay: "365 days" } })
+    yield* deploy
+    const node = ["--join", at("join.json"), "--data", at("data"), "--l1", url, "--l1-key-file", at("deployer.key")]
+    assert.match((yield* run("register", ...node)).stderr, /returns only 365 days after you leave.*add --yes/)
+    assert.include((yield* run("register", ...node, "--yes")).stdout, "is registered with a bond")
+  }))
+
+live("a script proposes a wind-down to an unused address only with --yes", (its) =>
+  Effect.gen(function*() {
+    const [, ...config] = yield* onSepolia(its)
+    yield* run("deploy", ...config, "--yes")
+    const before = yield* its.sent
+    const proposing = ["propose", "wind-down", "--to", governor, ...config, "--out", its.at("proposal.json")]
+    assert.match((yield* run(...proposing)).stderr, /nothing was sent.*add --yes/)
+    assert.strictEqual(yield* its.sent, before)
+    assert.strictEqual((yield* run(...proposing, "--yes")).code, 0)
   }))

@@ -159,11 +159,11 @@ const checkGovernor = ({ governor }: Registry, { file, path }: Deployable): Effe
 }
 
 /** The review shows only the verifiers' keys, so a manifest with others would first be noticed by the provers. */
-const warnOfOtherKeys = Effect.fnUntraced(function*({ proofSystems }: Deployment): L1Step<void> {
+const refuseOtherKeys = Effect.fnUntraced(function*({ proofSystems }: Deployment): L1Step<void> {
   for (const [system, { verifier, verifyingKeys }] of Object.entries(proofSystems)) {
     const keys = yield* readL1("reading the new verifier's keys", (client) => keysIn({ client }, verifier))
     if (keys === verifyingKeys) continue
-    yield* Effect.logWarning(
+    return yield* refuse(
       `the manifest of ${system} states the verifying keys ${verifyingKeys}, but its verifier reports ${keys ?? "none"}. ` +
         "Provers could not settle with that key folder. Correct the manifest or the verifier, and propose the upgrade again"
     )
@@ -205,7 +205,7 @@ export const draftUpgrade = Effect.fnUntraced(
     )
     yield* writeExplorerFiles(rollup.at("explorer"), registry.chainId, made, sourcesOf(options))
     const upgraded = yield* withVerifiersOf(rollup, deployment, contract)
-    yield* warnOfOtherKeys(upgraded)
+    yield* refuseOtherKeys(upgraded)
     const next = upgradedJoin(files, rollup, upgraded)
     if (yield* (yield* FileSystem.FileSystem).exists(nextJoinOf(files))) yield* keepCopy(nextJoinOf(files), "successor")
     yield* writeJoinFile(nextJoinOf(files), next)

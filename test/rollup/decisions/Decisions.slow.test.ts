@@ -70,7 +70,7 @@ deployed("ST-10: an upgrade installs another program, and pays no block twice", 
   assert.include(await refused(deploying), "lignum propose upgrade")
   const manifest = json("keys-2/manifest.json")
   writeFileSync(at("keys-2/manifest.json"), JSON.stringify({ ...manifest, verifyingKeys: `0x${"3".repeat(64)}` }))
-  assert.match(await ok(proposing("upgrade")), /states the verifying keys 0x3+, but its verifier reports 0x0+2/)
+  assert.match(await its.refused(proposing("upgrade")), /states the verifying keys 0x3+, but its verifier reports 0x0+2/)
   writeFileSync(at("keys-2/manifest.json"), JSON.stringify(manifest))
   for (const _ of [1, 2]) assert.notInclude(await ok(proposing("upgrade")), "but its verifier reports")
 
@@ -137,7 +137,7 @@ deployed("ST-11: a switch-off, a withdrawal, and a successor that resumes at a c
   assert.include(await refused(late.deciding), "the time to install")
   const { deciding } = await pass("upgrade", "--successor", contract)
   await its.passDays(7)
-  await ok(deciding)
+  await its.insisting(deciding)
   assert.include(await ok(proposing("wind-down", "--to", prover)), "BRIDGES CAN OPEN NO BLOCK")
   assert.isTrue(await its.settle(2))
   assert.deepStrictEqual(await freshNode(its.url, json("join.json")), { tip: 2, proves: true })

@@ -68,7 +68,7 @@ deployed("ST-11: approvers of a recovery from a false tip see the header of the 
   assert.include(shown, `transactions root ${real[4].header.transactionsRoot}`)
   assert.include(shown, "skips 0.000000000000021 ETH of prover fees and 21 prover gas")
   await its.passDays(7)
-  await ok(deciding)
+  await its.insisting(deciding)
   await certify(fieldsOf(real[5]))
   assert.isTrue(await its.settle(5, undefined, 5, leafOf(real[5])))
   const isOpen = async (hash) => (await its.read(await its.active(), "boundary", hash))[0]
@@ -127,7 +127,7 @@ deployed("CP-4: after a thief's switch-off, an upgrade allows the revert of its 
   const deciding = ["decide", (await its.approve(1)).file, ...its.config]
   await ok(deciding)
   await its.passDays(7)
-  await ok(deciding)
+  await its.insisting(deciding)
   await its.passDays(1)
   await announce()
   await its.passDays(1 / 48)
