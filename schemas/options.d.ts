@@ -146,11 +146,13 @@ export type NodeFields = {
     readonly bigFrom?: string | bigint
     /** Prove with this program, which takes rapidsnark's arguments. */
     readonly command?: string
+    /** Run a key folder's new command; the refusal names the code. */
+    readonly acceptCommand?: string
   }
   readonly work?: {
     /** Skip work that pays less wei per prover gas. Default: "0". */
     readonly reservationPrice?: string | bigint
-    /** Take a loss on proofs that hold up profitable ones (default: false). */
+    /** Take a loss on proofs that hold up profitable ones (default: true). */
     readonly unblockAtLoss?: boolean
     /** Allow this much of that loss, refilled daily (default: four hours of work). */
     readonly lossAllowance?: string | bigint
@@ -197,23 +199,23 @@ export type NodeFields = {
     readonly patience?: string | Duration.Duration
     /** Settle only updates that earn their gas, until `patience` has passed. Default: true. */
     readonly profitableOnly?: boolean
-    /** Loss limit for any update (default: 0.01 ETH; none without `profitableOnly`). */
+    /** Loss limit for any update (default: 0.01 ETH). */
     readonly maxLoss?: string | bigint
-    /** Offer at most this fee per gas in any transaction, like `30 gwei`. Default: "100000000000". */
+    /** Offer at most this fee per gas; with a settlement fund, it is derived. Default: "100000000000". */
     readonly maxFeePerGas?: string | bigint
     /** Offer at most this priority fee per gas, like `2 gwei`. Default: "5000000000". */
     readonly maxPriorityFeePerGas?: string | bigint
     /** Offer at least this priority fee per gas (default: 0.001 gwei). */
     readonly minPriorityFeePerGas?: string | bigint
-    /** Spend at most this much on gas in 24 hours beyond earnings, like `0.1 ETH`. Default: "100000000000000000". */
+    /** Limit a day's gas beyond earnings; with a settlement fund, it is derived. Default: "100000000000000000". */
     readonly dailyBudget?: string | bigint
-    /** Spend at most this much on gas in 24 hours in all (default: 5 budgets). */
+    /** Limit a day's gas in all (default: derived, or else 5 daily budgets). */
     readonly grossDailyBudget?: string | bigint
     /** Replace a pending transaction after this time, at a higher fee. Default: "1 minute". */
     readonly replaceAfter?: string | Duration.Duration
     /** Let the provers of a race start this far apart (default: measured). */
     readonly headStart?: string | Duration.Duration
-    /** Least reward to claim, once gas is at most 5 % of it (default: 0.05 ETH). */
+    /** Least reward to claim at up to 5 % gas (default: derived, or else 0.05 ETH). */
     readonly claimAtLeast?: string | bigint
     /** Make a redundant proof when L1 chooses this prover. Default: true. */
     readonly redundancy?: boolean
@@ -323,6 +325,8 @@ export type HostFields = {
     readonly bigFrom?: string | bigint
     /** Prove with this program, which takes rapidsnark's arguments. */
     readonly command?: string
+    /** Run a key folder's new command; the refusal names the code. */
+    readonly acceptCommand?: string
   }
   readonly l1?: {
     /** Send transactions with the private key in this file of mode 600. */

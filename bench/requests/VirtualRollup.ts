@@ -123,6 +123,7 @@ const settingsOf = (
       maxBlocks: 16,
       // The model's blocks pay little, and anvil suggests a high tip.
       profitableOnly: false,
+      maxLoss: 10n ** 20n,
       dailyBudget: 10n ** 19n
     })
   }

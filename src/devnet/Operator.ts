@@ -9,6 +9,7 @@ import type { ProverPrice } from "../domain/Amount.ts"
 import { toAddress } from "../domain/Hash.ts"
 import { makeDataFolder, RpcFile, rpcFile } from "../prover/node/NodeFiles.ts"
 import { ClusterConfig, NodeConfig, NodeConfigJson } from "../prover/node/NodeConfig.ts"
+import { testBudget } from "../prover/node/NodeLimits.ts"
 import { NodeService } from "../prover/node/NodeService.ts"
 import { connectNode } from "../prover/node/ProverNode.ts"
 import { writePrivateFile } from "../platform/config/PrivateFile.ts"
@@ -125,7 +126,7 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
       niceness: isSpread(config, index) ? hostNiceness : Math.min(19, nicenessStep * index),
       ...(config.proverCommand === undefined ? {} : { command: config.proverCommand })
     },
-    work: { reservationPrice: policy.reservationPrice, strategy: "rendezvous", peers: peersOf(config, index) },
+    work: { reservationPrice: policy.reservationPrice, unblockAtLoss: false, strategy: "rendezvous", peers: peersOf(config, index) },
     ...(policy.exchangesProofs ? { gossip } : {}),
     settling: {
       ...settling,
@@ -133,7 +134,8 @@ const nodeConfig = (config: DevnetConfig, surroundings: Surroundings, index: num
       maxFeePerGas: 500_000_000_000n,
       maxPriorityFeePerGas: policy.highestTip,
       // One hundredth of an anvil account's initial balance.
-      dailyBudget: 100n * 10n ** 18n,
+      dailyBudget: testBudget,
+      maxLoss: testBudget,
       replaceAfter: Duration.seconds(30),
       redundancy: policy.redundancy,
       revertUnproven: true

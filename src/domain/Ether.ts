@@ -40,7 +40,17 @@ export const AmountWithUnit = Schema.String.annotate({ expected: amountForm }).c
   )
 )
 
-/** An amount of wei in a configuration. People may give it a unit, and lignum writes it without one. */
-export const ConfiguredWei = Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "wei" })).check(
-  Schema.isGreaterThanOrEqualToBigInt(0n)
-)
+/** @param leastDigits of a number without a unit. A shorter one is too small to mean wei */
+const configuredWei = (leastDigits: number): Schema.BigIntFromString =>
+  Schema.BigIntFromString.pipe(Schema.annotateEncoded({ typedAs: "wei", leastDigits })).check(
+    Schema.isGreaterThanOrEqualToBigInt(0n)
+  )
+
+/** A price of proving in a configuration, which may be a few wei. People may give it a unit, and lignum writes none. */
+export const ConfiguredWei = configuredWei(1)
+
+/** A fee for L1's gas. Without a unit, it must be at least 0.001 gwei. */
+export const FeePerGas = configuredWei(7)
+
+/** A limit on spending. Without a unit, it must be at least 1,000 gwei. */
+export const Budget = configuredWei(13)

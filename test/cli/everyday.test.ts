@@ -57,13 +57,11 @@ describe("lignum", () => {
       vi.stubEnv("HOME", folder)
       onTestFinished(() => void vi.unstubAllEnvs())
       writeFileSync(join(folder, "mine.json"), JSON.stringify(least))
-      const shown = await lignumHere(["config", "show", "--json", "--config=~/mine.json", "--settling-max-fee-per-gas", "30"])
-      expect(valueIn(shown, "settling.maxFeePerGas")).toBe("30")
-      expect(shown.stderr).toMatch(/WARN settling\.maxFeePerGas is only 30 wei.*write "30 gwei"/)
-
-      const budgets = nodeFields.filter(({ name }) => /budget$/i.test(name))
-      const { stderr } = await lignumHere(["config", "show", "--config=~/mine.json", ...budgets.map(({ flag }) => `--${flag}=1`)])
-      expect(stderr.match(/\S+(?= is only 1 wei.*"1 ETH")/g)).toEqual(budgets.map(({ name }) => name))
+      const show = (...flags) => lignumHere(["config", "show", "--json", "--config=~/mine.json", ...flags])
+      expect(valueIn(await show("--settling-max-fee-per-gas", "30 wei"), "settling.maxFeePerGas")).toBe("30")
+      const limits = nodeFields.filter(({ name }) => /budget$|FeePerGas$|maxLoss|lossAllowance|claimAtLeast/i.test(name))
+      expect(limits).toHaveLength(9)
+      for (const { flag } of limits) expect((await show(`--${flag}=30`)).stderr).toMatch(/30 is too small to mean wei/)
     }))
 
   it("explains a flag's value in plain words", async () => {

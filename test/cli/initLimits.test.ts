@@ -8,14 +8,8 @@ import { join } from "node:path"
 import { expect, it, onTestFinished } from "vitest"
 import { lossLimitOf } from "../../src/domain/outbox/GasPolicy.ts"
 import { readNodeConfig } from "../../src/prover/node/NodeConfig.ts"
-import { leastJoin } from "../prover/node/configurations.ts"
+import { leastJoin, withFund } from "../prover/node/configurations.ts"
 import { lignumHere } from "./lignum.ts"
-
-const withFund = (refundMaxBaseFee) => {
-  const gas = { refundBlockGas: 70_000, refundUpdateGas: 340_000, updateBlocks: 3 }
-  const market = { ...gas, refundMaxBaseFee, minPot: "0", rollover: true, assignedBlocks: false, signalIdle: 0, updateInterval: 0 }
-  return { ...leastJoin, rollup: { ...leastJoin.rollup, parameters: { ...leastJoin.rollup.parameters, market } } }
-}
 
 const initWith = async (joinFile, providers, ...flags) => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-init-"))
@@ -58,15 +52,13 @@ it("takes the operator's price, also without a fund, and warns of a single provi
   expect(unfunded.stdout).not.toContain("The limits are for")
 })
 
-it("says that both budgets are for a day, and warns of a large one unless the operator chose it", async () => {
+it("derives a limit of loss of at most 2 ETH, so more needs the operator's own figure", async () => {
   const { stdout } = await initWith(withFund("900000000000"), two)
-  expect(stdout).toMatch(/at most 6\.\d+ ETH a day beyond what it earns, and [\d,]+ ETH a day including/)
-  expect(stdout).toMatch(/^Warning: settling\.dailyBudget .* ETH on gas every day.*--daily-budget/m)
-  expect(stdout).toMatch(/^Warning: settling\.grossDailyBudget .* ETH on gas every day.*--gross-daily-budget/m)
+  expect(stdout).toMatch(/at most 2 ETH a day beyond what it earns, and [\d,]+ ETH a day including/)
+  expect((await initWith(withFund("900000000000"), two, "--daily-budget=7 ETH")).written().dailyBudget).toBe("7 ETH")
 
   const chosen = await initWith(withFund("900000000000"), two, "--daily-budget=2 ETH", "--gross-daily-budget=5 ETH")
   expect(chosen.written()).toMatchObject({ dailyBudget: "2 ETH", grossDailyBudget: "5 ETH" })
-  expect(chosen.stdout).not.toContain("Warning")
   expect(chosen.stdout).toMatch(/keep up only to .*Raise settling\./)
 })
 
@@ -75,8 +67,8 @@ it.each(["100", "0 gwei", "1 ETH"])("refuses the highest base fee %s", async (fe
   expect([code, stderr]).toEqual([2, expect.stringContaining("highest-base-fee")])
 })
 
-it("lets only the operator allow any loss, and not join.json", async () => {
+it("keeps the limit of an update's loss without `profitableOnly`", async () => {
   const { read } = await initWith({ ...leastJoin, settling: { ...leastJoin.settling, profitableOnly: false } }, one)
   expect(lossLimitOf(await read())).toBe(10n ** 16n)
-  expect(lossLimitOf(await read({ "settling.profitableOnly": "false" }))).toBeUndefined()
+  expect(lossLimitOf(await read({ "settling.profitableOnly": "false" }))).toBe(10n ** 16n)
 })

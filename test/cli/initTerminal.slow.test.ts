@@ -9,19 +9,18 @@ const [enter, ctrlC] = ["\r", "\u0003"]
 const converse = (flags, answers) => inTerminal(`init --join join.json --l1 https://l1.example ${flags}`, answers)
 
 describe.skipIf(!hasScript)("lignum init in a terminal (needs the program `script`)", () => {
-  it("asks about the command, the cost of proving and a large budget", async () => {
+  it("asks about the command and the cost of proving", async () => {
     enterOperatorFolder(commandManifest)
     const code = await converse("--highest-base-fee 100gwei", {
       "Do you trust it": `yes${enter}`,
       "Your cost for each prover gas": `"2 gwei"${enter}`,
-      "Your limit for a day (empty: 280 ETH)": `3 ETH${enter}`,
       "New password": enter
     })
     expect([code, newFiles()]).toEqual([0, ["l1.key", "prover.json"]])
     expect(writtenConfig()).toMatchObject({
       proving: { keys: ["keys"] },
       flagging: { provingCost: "2000000000" },
-      settling: { dailyBudget: "0.68 ETH", grossDailyBudget: "3 ETH" }
+      settling: { dailyBudget: "0.68 ETH", grossDailyBudget: "280 ETH" }
     })
   })
 

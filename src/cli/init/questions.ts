@@ -3,7 +3,7 @@
  */
 import { Console, Effect, Redacted, Result, Schema, type Scope } from "effect"
 import { Prompt } from "effect/cli"
-import { exactEther, parseAmount } from "../../domain/Ether.ts"
+import { parseAmount } from "../../domain/Ether.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
@@ -74,10 +74,6 @@ export const askForCost = askForAmount(
   "Your cost for each prover gas, like \"2 gwei\" (empty: measure it later)",
   "The node asks the rollup for a higher price only if it knows your cost."
 )
-
-export const askForBudget = (suggested: bigint, explanation: string) => {
-  return askForAmount(`Your limit for a day (empty: ${exactEther(suggested)})`, explanation)
-}
 
 /** Fails unless the operator trusts the commands of these key folders. */
 export const askForTrust = Effect.fnUntraced(function*(

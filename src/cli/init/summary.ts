@@ -54,7 +54,7 @@ const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
 const uncheckedContracts = ({ node }: NewNode): string => {
   const keys = keyFolders(node.proving).flatMap((folder) => ["--keys", folder])
   const check = shellCommand("lignum", "check", "deployment", node.l1.addressesFile, "--l1", "URL", ...keys, "--as-prover")
-  return `\`init\` has not checked the rollup's contracts, and false ones could keep your bond. Before you register, run ${check}.`
+  return `\`init\` has not checked the rollup's contracts, which decide your pay. Before you register, run ${check}.`
 }
 
 const advice = ({ node, rollup }: NewNode): Lines => [
@@ -77,7 +77,6 @@ export const summarise = Effect.fnUntraced(function*(made: NewNode): Step<Lines>
     nextSteps(made),
     isDevelopmentChain(rollup.chainId) ? [] : [uncheckedContracts(made)],
     limits.highestBaseFee === undefined ? [] : explainLimits(node, rollup, limits.highestBaseFee),
-    limits.warnings,
     [...advice(made), ...yield* describeCommands(keyFolders(node.proving))],
     yield* obstacles(made)
   ]

@@ -7,6 +7,7 @@ import type { ProofId } from "../../domain/Hash.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { JobId, OutputCheck } from "../../prover/jobs/Jobs.ts"
 import { perform, proofCheck, proofSystemOf } from "../../prover/jobs/ProofJobs.ts"
+import { expectAcceptedCommands } from "../../prover/node/KeyCommands.ts"
 import { keyFolders } from "../../prover/node/NodeConfig.ts"
 import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
 import { systemsContext } from "../../proofs/ProofSystem.ts"
@@ -54,6 +55,7 @@ export const jobsReplay = Command.make(
     const impossible = (reason: string) => new ReplayImpossible({ job, reason })
     const folders = Option.match(keys, { onNone: () => node && keyFolders(node.proving), onSome: Array.of })
     if (folders === undefined || !Array.isReadonlyArrayNonEmpty(folders)) return yield* impossible("give the folder of the proving keys with --keys DIR")
+    if (node !== undefined && Option.isNone(keys)) yield* expectAcceptedCommands(node.data, folders, node.proving.acceptCommand)
     const settings = { niceness: 0, ...node?.proving, workers: 1 }
     // The other commands of `jobs` load this module, too, and need neither provers nor gossip.
     const { provingSystem } = yield* Effect.promise(() => import("../../prover/node/ProofPorts.ts"))

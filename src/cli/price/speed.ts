@@ -12,6 +12,7 @@ import { zeroAddress } from "../../domain/Hash.ts"
 import { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
+import { expectAcceptedCommands } from "../../prover/node/KeyCommands.ts"
 import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
 import { inRollupsOrder, provingSystems } from "../../prover/node/ProofPorts.ts"
 import { readSpeed } from "../../rollup/config/Workload.ts"
@@ -75,11 +76,12 @@ const anyProver = zeroAddress
 
 /** Proves the first blocks as the node would, several at once if it does. */
 const measure = Effect.fnUntraced(function*(
-  { proving }: NodeConfig,
+  { data, proving }: NodeConfig,
   deployment: Deployment,
   headers: ReadonlyArray<Header>,
   { isQuiet, runs }: SpeedOptions
 ) {
+  yield* expectAcceptedCommands(data, keyFolders(proving), proving.acceptCommand)
   const system = Context.get(yield* inRollupsOrder(yield* provingSystems(proving), deployment), ProofSystem)
   const ledger = yield* LedgerSource
   const progress = keyProgress(isQuiet)

@@ -5,8 +5,8 @@ import { Effect, Option, Record } from "effect"
 import { Flag } from "effect/cli"
 import { existsSync } from "node:fs"
 import { ConfigFlags, flagNameOf } from "../../prover/node/ConfigFlags.ts"
-import { lacksSecretFile, type NodeConfig, nodeFields, readNodeConfig, readSources } from "../../prover/node/NodeConfig.ts"
-import { type Field, isSwitch, valueAt } from "../../platform/config/ConfigurationFields.ts"
+import { lacksSecretFile, nodeFields, readNodeConfig, readSources } from "../../prover/node/NodeConfig.ts"
+import { type Field, isSwitch } from "../../platform/config/ConfigurationFields.ts"
 import * as Shared from "./sharedFlags.ts"
 import { urlList } from "./urlFlags.ts"
 import { readVariable } from "../../platform/config/Variables.ts"
@@ -97,33 +97,8 @@ export const nameConfiguration = (flags: Configuration) => Effect.provideService
 
 const given = (flags: Configuration) => [Option.getOrUndefined(fileOf(flags)), Record.getSomes(flags.fields)] as const
 
-/** A limit below this many wei has probably lost its unit. */
-const suspiciouslyLow = 1_000_000n
-
-/** The limits that take a bare number as wei, with the unit that people mean. */
-const limitUnits: Readonly<Record<string, string>> = {
-  "buying.dailyBudget": "ETH",
-  "settling.dailyBudget": "ETH",
-  "settling.grossDailyBudget": "ETH",
-  "settling.maxLoss": "ETH",
-  "settling.maxFeePerGas": "gwei",
-  "settling.maxPriorityFeePerGas": "gwei",
-  "work.lossAllowance": "ETH"
-}
-
-/** What a limit keeps the node from, by its section. */
-const limited: Readonly<Record<string, string>> = { buying: "buy", settling: "send", work: "unblock" }
-
-const warnOfLowLimits = (node: NodeConfig): Effect.Effect<void> =>
-  Effect.forEach(Object.entries(limitUnits), ([name, unit]) => {
-    const wei = valueAt(node, name)
-    if (typeof wei !== "bigint" || wei === 0n || wei >= suspiciouslyLow) return Effect.void
-    const effect = `the node may ${limited[name.split(".")[0]!]} nothing`
-    return Effect.logWarning(`${name} is only ${wei} wei, so ${effect}: if you mean ${unit}, write "${wei} ${unit}"`)
-  }, { discard: true })
-
 /** Reads the configuration that the flags, the environment and the file give. */
-export const readConfiguration = (flags: Configuration) => Effect.tap(readNodeConfig(...given(flags)), warnOfLowLimits)
+export const readConfiguration = (flags: Configuration) => readNodeConfig(...given(flags))
 
 /** Reads where the configuration comes from. */
 export const readConfigurationSources = (flags: Configuration) => readSources(...given(flags))

@@ -31,6 +31,10 @@ export const joining = {
     Flag.withDescription("Folder of proving keys; repeatable (default: the devnet's)"),
     Flag.atLeast(0)
   ),
+  acceptCommand: Flag.String("accept-command").pipe(
+    Flag.withDescription("Run a key folder's new command; the refusal names the code"),
+    Flag.optional
+  ),
   workers: Flag.Int("workers").pipe(Flag.withSchema(count), Flag.withDescription("Concurrent proofs (default 1)"), Flag.optional),
   niceness: Flag.Int("niceness").pipe(
     Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 19 }))),
@@ -68,6 +72,7 @@ export interface Joining {
   /** Folder for rpc.json with this host's address. */
   readonly data: Option.Option<string>
   readonly keys: ReadonlyArray<string>
+  readonly acceptCommand: Option.Option<string>
   readonly workers: Option.Option<number>
   readonly niceness: Option.Option<number>
   readonly listen: Option.Option<string>
@@ -94,6 +99,7 @@ export const asFields = (flags: Omit<Joining, "joinFile" | "data">): Readonly<Re
   const listen = Option.map(flags.listen, placeOf)
   return Record.getSomes({
     "proving.keys": list(flags.keys),
+    "proving.acceptCommand": flags.acceptCommand,
     "proving.workers": Option.map(flags.workers, String),
     "proving.niceness": Option.map(flags.niceness, String),
     "l1.keyFile": flags.l1Key,
@@ -124,6 +130,7 @@ export const settingsOf = Effect.fnUntraced(function*(given: Joining) {
     advertise: Option.getOrUndefined(given.advertise),
     proving: {
       keys: [resolve(folder), ...folders.map((each) => resolve(each))],
+      ...Option.isSome(given.acceptCommand) && { acceptCommand: given.acceptCommand.value },
       workers: Option.getOrElse(given.workers, () => 1),
       niceness: Option.getOrElse(given.niceness, () => 0)
     },

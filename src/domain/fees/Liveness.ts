@@ -40,7 +40,6 @@ export interface LivenessTerms {
     readonly dailyBudget: bigint
     readonly grossDailyBudget?: bigint | undefined
     readonly maxLoss?: bigint | undefined
-    readonly profitableOnly?: boolean
     readonly redundancy: boolean
   }
 }
@@ -162,12 +161,12 @@ const withinLoss = (terms: LivenessTerms, provers: number, maxLoss: bigint): Liv
 /** The base fee up to which the limits of so many provers' nodes delay no update beyond their patience. */
 export const liveUpTo = (terms: LivenessTerms, provers: number): LiveLimit => {
   if (!keepsPace(terms, provers)) return { baseFee: 0n, limitedBy: "maxBlocks" }
-  const { maxFeePerGas, profitableOnly = true, maxLoss = profitableOnly ? usualMaxLoss : undefined } = terms.settling
+  const { maxFeePerGas, maxLoss = usualMaxLoss } = terms.settling
   const limits: ReadonlyArray<LiveLimit> = [
     withinBudget(terms, provers, "dailyBudget"),
     withinBudget(terms, provers, "grossDailyBudget"),
     { baseFee: highestFee((fee) => costOf(terms, 1n, fee) <= maxFeePerGas), limitedBy: "maxFeePerGas" },
-    ...maxLoss === undefined ? [] : [withinLoss(atLowestTip(terms), provers, maxLoss)]
+    withinLoss(atLowestTip(terms), provers, maxLoss)
   ]
   return limits.reduce((lowest, each) => each.baseFee < lowest.baseFee ? each : lowest)
 }

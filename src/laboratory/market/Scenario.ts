@@ -4,7 +4,7 @@
  */
 import { Duration, Schema } from "effect"
 import { defaulting } from "../../domain/Defaulting.ts"
-import { AmountWithUnit, ConfiguredWei } from "../../domain/Ether.ts"
+import { AmountWithUnit, Budget, FeePerGas } from "../../domain/Ether.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
 import { usualMaxPriorityFeePerGas } from "../../domain/outbox/GasPolicy.ts"
@@ -145,8 +145,8 @@ const Settling = Schema.Struct({
   blocksPerUpdate: field("The usual blocks of an update", Schema.optionalKey(count(2_048))),
   maxBlocks: field("The most blocks of an update", Schema.optionalKey(count(2_048))),
   patience: field("The wait before an incomplete or unprofitable update", Schema.optionalKey(FiniteDuration)),
-  maxFeePerGas: field("The highest fee per gas", Schema.optionalKey(ConfiguredWei)),
-  dailyBudget: field("The limit of a day's gas beyond earnings", Schema.optionalKey(ConfiguredWei))
+  maxFeePerGas: field("The highest fee per gas", Schema.optionalKey(FeePerGas)),
+  dailyBudget: field("The limit of a day's gas beyond earnings", Schema.optionalKey(Budget))
 })
 
 const playerList = playerNames.map((name) => `- \`${name}\`: ${behaviours[name]}`).join("\n")
@@ -167,7 +167,7 @@ export const ProverGroup = Schema.Struct({
   ),
   flags: field("Whether the node has its cost as `flagging.provingCost`", defaulting(Schema.Boolean, false)),
   skipsLosses: field("Whether the node has its cost as `work.reservationPrice`", defaulting(Schema.Boolean, false)),
-  unblocksAtLoss: field("The node's `work.unblockAtLoss`. Default: on, as `init` writes it", Schema.optionalKey(Schema.Boolean)),
+  unblocksAtLoss: field("The node's `work.unblockAtLoss`. Default: on", Schema.optionalKey(Schema.Boolean)),
   standsBack: field(
     "The node's `work.standBack`. Default: on, unless the player keeps its proofs to itself",
     Schema.optionalKey(Schema.Boolean)

@@ -43,11 +43,21 @@ export const withoutWrapper = (value: unknown): unknown => {
 export const isAmount = (ast: SchemaAST.AST): boolean =>
   annotationOf(ast, "typedAs") === "wei" || String(annotationOf(ast, "expected")).startsWith("an amount with its unit")
 
-const wei = (value: unknown): Rewritten =>
+const wei = (value: unknown, leastDigits: number): Rewritten => {
   // JSON rounds large numbers, and a small one is hardly meant as wei.
-  typeof value === "string" || value === 0
-    ? Result.map(parseAmount(String(value), "wei"), String)
-    : Result.fail(typeof value === "number" ? `${amountForm}: put the value in quotes, with its unit` : amountForm)
+  if (typeof value !== "string" && value !== 0) {
+    return Result.fail(typeof value === "number" ? `${amountForm}: put the value in quotes, with its unit` : amountForm)
+  }
+  const text = String(value).trim()
+  return Result.flatMap(parseAmount(text, "wei"), (amount) => {
+    if (amount === 0n || String(amount).length >= leastDigits) return Result.succeed(String(amount))
+    // A value can be rewritten twice, so leading zeros keep the fact that it had a unit.
+    const hasUnit = Result.isSuccess(parseAmount(text)) || (text.startsWith("0") && text.length === leastDigits)
+    return hasUnit
+      ? Result.succeed(String(amount).padStart(leastDigits, "0"))
+      : Result.fail(`${amountForm}: the unit is missing, and ${amount} is too small to mean wei`)
+  })
+}
 
 const countForm = "a whole number without a unit, such as 8"
 const sizeForm = "a whole number of MiB without the unit, such as 20480 for 20 GiB"
@@ -120,7 +130,7 @@ export const rewriteValue = (ast: SchemaAST.AST, value: unknown, folder: string,
   if (typeof value === "bigint") return rewriteValue(ast, isAmount(ast) ? `${value} wei` : String(value), folder, name)
   const typedAs = annotationOf(ast, "typedAs")
   if (typedAs === "verbatim" || value === undefined) return Result.succeed(value)
-  if (typedAs === "wei") return wei(value)
+  if (typedAs === "wei") return wei(value, Number(annotationOf(ast, "leastDigits") ?? 1))
   if (typedAs === "address") return address(value)
   if (typedAs === "MiB") return Result.map(wholeNumber(value, sizeForm), Number)
   if (typedAs === "url" && typeof value === "string") return Result.map(text(value, folder), withScheme)

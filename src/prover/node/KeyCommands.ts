@@ -1,28 +1,86 @@
 /**
  * Finds the programs that key folders start. Such a program runs as the node's user, so it can read the L1 key. The
  * rollup's team wrote it, and `join.json` too. So only the operator's own `proving.keys` can allow it.
+ *
+ * The team may send a folder with another command later. So a node records the commands of its first start.
  */
-import { Effect, type FileSystem, Predicate } from "effect"
-import { resolve } from "node:path"
+import { Effect, type FileSystem, Predicate, Schema } from "effect"
+import { createHash } from "node:crypto"
+import { existsSync } from "node:fs"
+import { join, resolve } from "node:path"
+import { isDeepStrictEqual } from "node:util"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { textOf } from "../../platform/config/ConfigurationFields.ts"
-import { readJson } from "../../platform/config/ConfigurationFile.ts"
+import { ConfigurationUnusable, readConfigurationFile, readJson, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { Verbatim } from "../../platform/config/TypedValues.ts"
+import { commandsFile } from "./NodeFiles.ts"
 
 /** The operator decides by this text, so no invisible character may hide or reorder a part of it. */
 const visible = (text: string): string => {
   return text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`)
 }
 
-/** Returns a sentence for each folder whose manifest has a command. */
-export const describeCommands = Effect.fnUntraced(function*(
-  folders: ReadonlyArray<string>
-): Effect.fn.Return<ReadonlyArray<string>, never, FileSystem.FileSystem> {
-  const sentences: Array<string> = []
+/** A program and its arguments. */
+type Command = ReadonlyArray<string>
+
+interface KeyCommand {
+  readonly folder: string
+  readonly command: Command
+}
+
+/** Returns the folders that have a command, and whether all manifests could be read. */
+const readCommands = Effect.fnUntraced(function*(folders: ReadonlyArray<string>) {
+  const found: Array<KeyCommand> = []
+  let isWhole = true
   for (const folder of folders) {
     const manifest = yield* Effect.orElseSucceed(readJson(resolve(folder, "manifest.json")), () => undefined)
-    if (!Predicate.hasProperty(manifest, "command")) continue
-    const command = shellCommand(...[manifest.command].flat().map(textOf))
-    sentences.push(visible(`${folder} starts the program ${command}, which can read your keys.`))
+    if (manifest === undefined) isWhole = false
+    if (Predicate.hasProperty(manifest, "command")) found.push({ folder, command: [manifest.command].flat().map(textOf) })
   }
-  return sentences
+  return { found, isWhole }
+})
+
+const describe = ({ command, folder }: KeyCommand): string => visible(`${folder} starts the program ${shellCommand(...command)}, which can read your keys.`)
+
+/** Returns a sentence for each folder whose manifest has a command. */
+export const describeCommands = (
+  folders: ReadonlyArray<string>
+): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> => Effect.map(readCommands(folders), ({ found }) => found.map(describe))
+
+const Accepted = Schema.Struct({ commands: Schema.Array(Schema.Array(Verbatim)) })
+
+/** The code names the commands, so one that stays in a unit file accepts no later ones. */
+const codeOf = (commands: ReadonlyArray<Command>): string => createHash("sha256").update(JSON.stringify(commands)).digest("hex").slice(0, 32)
+
+/**
+ * Refuses a command that the node with this data folder has not run before, unless `code` accepts it. Returns the
+ * commands that the node may run from now on, if its record lacks any.
+ */
+export const expectAcceptedCommands = Effect.fnUntraced(function*(
+  data: string,
+  folders: ReadonlyArray<string>,
+  code: string | undefined
+): Effect.fn.Return<ReadonlyArray<Command> | undefined, ConfigurationUnusable, FileSystem.FileSystem> {
+  const file = join(data, commandsFile)
+  const { found, isWhole } = yield* readCommands(folders)
+  // A start without its keys fails, and does not count as the first one.
+  if (!existsSync(file)) return isWhole ? found.map(({ command }) => command) : undefined
+  const { commands } = yield* readConfigurationFile(Accepted, file)
+  const unknown = found.filter(({ command }) => !commands.some((each) => isDeepStrictEqual(each, command)))
+  if (unknown.length === 0) return undefined
+  const added = unknown.map(({ command }) => command)
+  if (code === codeOf(added)) return [...commands, ...added]
+  const reason = `${unknown.map(describe).join(" ")} This node has not run that command before. If you trust it, ` +
+    `start the node once with --accept-command ${codeOf(added)}, or with that code in \`proving.acceptCommand\``
+  return yield* new ConfigurationUnusable({ path: "proving.keys", reason })
+})
+
+/** Like {@link expectAcceptedCommands}, for a node that starts. It records the commands. */
+export const admitCommands = Effect.fnUntraced(function*(
+  data: string,
+  folders: ReadonlyArray<string>,
+  code: string | undefined
+): Effect.fn.Return<void, Error, FileSystem.FileSystem> {
+  const commands = yield* expectAcceptedCommands(data, folders, code)
+  if (commands !== undefined) yield* writeJson(join(data, commandsFile), { commands }, 0o600)
 })

@@ -18,6 +18,12 @@ export const checkDataFolder = (path: string) => checkFolderFormat(path, storeFi
 /** The node's database. */
 export const storeFile = "node.db"
 
+/** The limits of spending that the node has derived at its first start. */
+export const limitsFile = "limits.json"
+
+/** The proving commands that the operator has accepted. */
+export const commandsFile = "commands.json"
+
 /** The key that determines the node's peer id. */
 export const identityFile = "peer.key"
 

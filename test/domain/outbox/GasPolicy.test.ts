@@ -30,12 +30,12 @@ describe("the price that an update is worth", () => {
       /it costs 0\.044 ETH, earns 0\.0013 ETH, and may lose at most 0\.01 ETH \(raise settling\.maxLoss/
     )
     const settings = [{ maxLoss: 10n ** 17n }, { profitableOnly: false }, { profitableOnly: false, maxLoss: 10n ** 16n }]
-    assert.deepStrictEqual(settings.map((each) => Result.isSuccess(overdue(each))), [true, true, false])
+    assert.deepStrictEqual(settings.map((each) => Result.isSuccess(overdue(each))), [true, false, false])
   })
 
   it("is never more than the stop-loss, and is the stop-loss where earnings do not count", () => {
     assert.strictEqual(priceLimit(policy, 1_000n * earned, 500_000n, false).price, gwei(50))
-    assert.strictEqual(priceLimit({ ...policy, profitableOnly: false }, 0n, 500_000n, false).price, gwei(50))
+    assert.strictEqual(priceLimit({ ...policy, profitableOnly: false, maxLoss: 10n ** 18n }, 0n, 500_000n, false).price, gwei(50))
     assert.deepStrictEqual(priceLimit(policy, 0n, 100_000n, true), stopLoss(gwei(50)))
   })
 })

@@ -49,6 +49,7 @@ const victim = Effect.fnUntraced(function*({ honest = false }: { readonly honest
         maxPriorityFeePerGas: 5n * gwei,
         dailyBudget: 10n ** 17n,
         profitableOnly: false,
+        maxLoss: 10n ** 20n,
         replaceAfter: "1 second",
         confirmations: 1
       })

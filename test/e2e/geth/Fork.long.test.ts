@@ -25,7 +25,7 @@ const until = untilWith({ every: "2 seconds", within: "10 minutes" })
 const size = 2
 const market = { highestBaseFee: "100 gwei", ledRuns: true, leadTime: "10 minutes" }
 const led = { market, price: { floor: "0.001 gwei" }, blockGas: 22_000, checkpointInterval: size, settling: { blocksPerUpdate: size, maxBlocks: size } }
-const settling = { redundancy: false, profitableOnly: false, patience: "15 minutes" }
+const settling = { redundancy: false, profitableOnly: false, maxLoss: "100 ETH", patience: "15 minutes" }
 
 const eventsOf = ({ client }, abi, eventName) => client.getContractEvents({ abi, eventName, fromBlock: 0n })
 

@@ -45,6 +45,6 @@ for (const fork of ["Osaka", "Amsterdam"]) {
 
 it.live.skipIf(!hasGo)("with an empty vault, a node that accepts the loss settles it under Amsterdam, too", () =>
   Effect.gen(function*() {
-    const { debts } = yield* settleLargest("Amsterdam", { l1: { dailyPayments: "1 wei" }, config: { settling: { profitableOnly: false } } })
+    const { debts } = yield* settleLargest("Amsterdam", { l1: { dailyPayments: "1 wei" }, config: { settling: { profitableOnly: false, maxLoss: "100 ETH" } } })
     expect(debts).toBe(maxBlocks)
   }))

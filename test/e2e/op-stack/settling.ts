@@ -73,7 +73,7 @@ export const startLignum = Effect.fnUntraced(function*({ at, deploy, makeKeys, r
       work: changes.work,
       flagging: changes.flagging,
       gossip: { listen: [address], startedWithin: "2 minutes" },
-      settling: { profitableOnly: false, dailyBudget: "100 ETH", ...changes.settling }
+      settling: { profitableOnly: false, maxLoss: "100 ETH", dailyBudget: "100 ETH", ...changes.settling }
     })
     yield* run(`lignum register --config ${name}.json`)
     const scope = yield* Scope.fork(yield* Effect.scope)

@@ -40,7 +40,7 @@ export const settles = Effect.fnUntraced(
       rollup: { ...rollup, checkpointInterval: blocks, settling: { blocksPerUpdate: blocks, maxBlocks: blocks } }
     })
     const proving = { keys: main === lignum ? rig.keys : [], setup }
-    const config = { proving, settling: { profitableOnly: false }, ...(onSeveralHosts && { cluster: { roles: ["control"] } }) }
+    const config = { proving, settling: { profitableOnly: false, maxLoss: "100 ETH" }, ...(onSeveralHosts && { cluster: { roles: ["control"] } }) }
     const [node] = yield* rig.startNodes(1, { main, config, database: onSeveralHosts ? "postgres" : "sqlite" })
     const data = onSeveralHosts ? join(rig.folder, "second") : node.data
     const host = !onSeveralHosts ? node : yield* startProcess({

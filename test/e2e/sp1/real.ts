@@ -29,7 +29,7 @@ const rollupChanges = {
 }
 
 /** The two nodes share one machine, so a proof may wait as long as it takes. */
-const settling = { patience: "2 hours", profitableOnly: false }
+const settling = { patience: "2 hours", profitableOnly: false, maxLoss: "100 ETH" }
 
 const readAll = (folder) => readdirSync(folder).filter((name) => name.endsWith(".json")).map((name) => JSON.parse(readFileSync(join(folder, name), "utf8")))
 

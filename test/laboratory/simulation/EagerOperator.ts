@@ -19,6 +19,7 @@ export const eager = (settings: OperatorSettings = {}): OperatorSettings => ({
     maxPriorityFeePerGas: 100n * gwei,
     dailyBudget: 1_000n * 10n ** 18n,
     profitableOnly: false,
+    maxLoss: 10n ** 20n,
     replaceAfter: "2 minutes",
     confirmations: 1,
     headStart: 0,

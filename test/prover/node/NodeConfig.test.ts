@@ -105,7 +105,7 @@ describe("the configuration of a node", () => {
         set("LIGNUM_L1_KEY_FILE", "here.key")
         set("LIGNUM_PROVING_WORKERS", "3")
         set("LIGNUM_GOSSIP_LISTEN", "/ip4/0.0.0.0/tcp/9000")
-        set("LIGNUM_SETTLING_DAILY_BUDGET", "5")
+        set("LIGNUM_SETTLING_DAILY_BUDGET", "5 wei")
         set("LIGNUM_SETTLING_PATIENCE", "")
         const config = yield* readNodeConfig(file, { "proving.workers": "4", "settling.redundancy": "false" })
         assert.deepStrictEqual(config.l1.url, ["http://one.example", "http://two.example"])

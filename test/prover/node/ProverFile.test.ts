@@ -76,8 +76,8 @@ describe("an ordinary form gives the result of the clean one", () => {
 
   it("dotted names, also beside their section", async () => {
     const signer = { url: "http://127.0.0.1:9000", account: address }
-    expect(await read({ ...own, "settling.dailyBudget": "5", "l1.signer.url": signer.url, "l1.signer.account": address })).toEqual(
-      await read({ ...having("l1.signer", signer), settling: { dailyBudget: "5" } })
+    expect(await read({ ...own, "settling.dailyBudget": "5 wei", "l1.signer.url": signer.url, "l1.signer.account": address })).toEqual(
+      await read({ ...having("l1.signer", signer), settling: { dailyBudget: "5 wei" } })
     )
     expect((await read({ ...own, "l1.passwordFile": "password" })).l1.passwordFile).toBe(at("password"))
   })
@@ -123,6 +123,8 @@ describe("what is ambiguous or dangerous gets its file, line and cause", () => {
     ["settling.dailyBudget", "0,1 ETH", /such as "0\.1 ETH".*a comma is ambiguous/],
     ["settling.dailyBudget", "1,000 gwei", /a comma is ambiguous/],
     ["settling.dailyBudget", "0.1", /the unit is missing/],
+    ["settling.dailyBudget", "100000000", /too small to mean wei/],
+    ["settling.maxFeePerGas", "30", /too small to mean wei/],
     ["settling.dailyBudget", "1.0", /the unit is missing/],
     ["settling.dailyBudget", 0.1, /put the value in quotes, with its unit/],
     ["settling.dailyBudget", "-1 ETH", /cannot be negative/],
@@ -240,8 +242,8 @@ describe("a file beyond the limits is refused in a few lines", () => {
 })
 
 it("lignum writes the strict forms, and takes no others from peers", async () => {
-  const written = JSON.parse(Schema.encodeSync(NodeConfigJson)(await read({ ...own, settling: { dailyBudget: "1 gwei", patience: "1h30m" } })))
-  expect(written.settling).toMatchObject({ dailyBudget: "1000000000", patience: "90 minutes" })
+  const written = JSON.parse(Schema.encodeSync(NodeConfigJson)(await read({ ...own, settling: { dailyBudget: "1e3 gwei", patience: "1h30m" } })))
+  expect(written.settling).toMatchObject({ dailyBudget: "1000000000000", patience: "90 minutes" })
   for (const [schema, text] of [[Wei, "1 ETH"], [Wei, "1e3"], [Address, address.toLowerCase()], [Bytes32, "ab".repeat(32)]])
     expect(Schema.decodeUnknownExit(schema)(text)._tag, text).toBe("Failure")
 })

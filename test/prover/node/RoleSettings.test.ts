@@ -24,7 +24,7 @@ const gwei = 10n ** 9n
 const rows = {
   work: {
     reservationPrice: ["77", ({ planner }) => Effect.runSync(planner.reservationPrice), 77n],
-    unblockAtLoss: [true, ({ planner }) => planner.unblocksAtLoss, true],
+    unblockAtLoss: [false, ({ planner }) => planner.unblocksAtLoss, false],
     lossAllowance: ["7 gwei", ({ planner }) => planner.lossAllowance(1n), 7n * gwei],
     strategy: ["greedy", ({ planner }) => planner.strategy, "greedy"],
     standBack: [false, ({ planner }) => planner.sharing.standsBack, false],
@@ -40,7 +40,7 @@ const rows = {
     maxLoss: ["7 gwei", ({ settler }) => settler.maxLoss, 7n * gwei],
     maxFeePerGas: ["77 gwei", ({ settler }) => settler.maxFeePerGas, 77n * gwei],
     maxPriorityFeePerGas: ["7 gwei", ({ settler }) => settler.maxPriorityFeePerGas, 7n * gwei],
-    minPriorityFeePerGas: ["7", ({ settler }) => settler.minPriorityFeePerGas, 7n],
+    minPriorityFeePerGas: ["7 wei", ({ settler }) => settler.minPriorityFeePerGas, 7n],
     dailyBudget: ["7 gwei", ({ settler }) => settler.dailyBudget, 7n * gwei],
     grossDailyBudget: ["7 ETH", ({ settler }) => settler.grossDailyBudget, 7n * gwei * gwei],
     replaceAfter: ["7 seconds", ({ settler }) => Duration.toMillis(settler.replaceAfter), 7_000],

@@ -42,3 +42,9 @@ export const leastJoin = {
   proving: { keys: ["keys"] },
   settling: { blocksPerUpdate: 3, maxBlocks: 16 }
 }
+
+export const withFund = (refundMaxBaseFee) => {
+  const gas = { refundBlockGas: 70_000, refundUpdateGas: 340_000, updateBlocks: 3 }
+  const market = { ...gas, refundMaxBaseFee, minPot: "0", rollover: true, assignedBlocks: false, signalIdle: 0, updateInterval: 0 }
+  return { ...leastJoin, rollup: { ...leastJoin.rollup, parameters: { ...leastJoin.rollup.parameters, market } } }
+}

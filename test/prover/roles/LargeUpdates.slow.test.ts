@@ -20,7 +20,7 @@ const world = connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(
   Alarms.layer,
   MemoryTransport.layer,
   Layer.succeed(L1PollInterval, "1 second"),
-  Layer.succeed(SettlerOptions, { ...modelSettling, blocksPerUpdate: 16, maxBlocks: 16, profitableOnly: false })
+  Layer.succeed(SettlerOptions, { ...modelSettling, blocksPerUpdate: 16, maxBlocks: 16, profitableOnly: false, maxLoss: 10n ** 20n })
 )))
 
 const blocksOf = (call: Call | ModelCall) => call.kind === "update" ? call.update.statement.leaves.length : 0

@@ -129,7 +129,7 @@ describe("ND-3: a node with a backlog of updates of 100,000 gas a block", () => 
     () => Effect.map(runWith(cheap, { blocksPerUpdate: 16 }, worst(13n, cheap)), ({ updates }) => assert.strictEqual(updates[0], 8))
   )
 
-  const limits = { dailyBudget: worst(13n, dear), profitableOnly: false }
+  const limits = { dailyBudget: worst(13n, dear), profitableOnly: false, maxLoss: 10n ** 20n }
 
   virtual(
     "sends an update of the usual size at a loss",

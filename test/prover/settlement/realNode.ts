@@ -49,6 +49,7 @@ export const realNode = (
         maxPriorityFeePerGas: 10n * 10n ** 9n,
         dailyBudget: 10n ** 18n,
         profitableOnly: false,
+        maxLoss: 10n ** 20n,
         replaceAfter: "30 seconds",
         confirmations: 1
       }),

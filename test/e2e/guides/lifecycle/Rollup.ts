@@ -72,7 +72,7 @@ export class Rollup extends Machines {
     const manifest = {
       ...JSON.parse(example("manifest.json")),
       system: "stand-in",
-      command: [process.execPath, join(import.meta.dirname, "prover.mjs"), this.path(`refusals-${this.program}.json`)],
+      command: [process.execPath, join(import.meta.dirname, "prover.mjs"), this.path(".")],
       verifyingKeys: toHex(this.program, { size: 32 }),
       witnesses: false
     }
@@ -85,7 +85,7 @@ export class Rollup extends Machines {
 
   /** Makes the newest program fail: see `prover.mjs`. */
   refuse(rule) {
-    this.write(`refusals-${this.program}.json`, JSON.stringify(rule))
+    this.write(`refusals-of-keys-${this.program}.json`, JSON.stringify(rule))
   }
 
   async newValidator(name) {

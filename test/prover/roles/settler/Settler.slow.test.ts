@@ -147,7 +147,7 @@ describe("ND-3: a transaction that has become useless", () => {
       )
     }).pipe(
       Effect.provideService(AuditorOptions, { claimAtLeast: 1n, claimGasShare: 30n }),
-      Effect.provide(worldWith({ profitableOnly: false }))
+      Effect.provide(worldWith({ profitableOnly: false, maxLoss: 10n ** 20n }))
     ))
 })
 
@@ -186,7 +186,7 @@ describe("an update that is not worth its gas", () => {
       yield* startRoles()
       yield* Ref.set((yield* Knobs).gasPrice, 7n * gwei)
       yield* settled(3)
-    }).pipe(Effect.provide(worldWith({ profitableOnly: false }))))
+    }).pipe(Effect.provide(worldWith({ profitableOnly: false, maxLoss: 10n ** 20n }))))
 })
 
 describe("ND-3: a reorganisation", () => {

@@ -1,0 +1,90 @@
+/**
+ * The limits of spending that a node gets where its operator states none.
+ *
+ * They follow from `join.json`, which a stranger wrote. So a node stores them at its first start, and no later file
+ * changes them.
+ */
+import { Duration, Effect, type FileSystem, Schema } from "effect"
+import { max } from "effect/BigInt"
+import { existsSync } from "node:fs"
+import { join } from "node:path"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { newestFork } from "../../domain/fees/ForkGas.ts"
+import { limitsFor, type OperatorLimits } from "../../domain/fees/MarketSizing.ts"
+import { repricedGas } from "../../domain/fees/Repricing.ts"
+import { grossBudgetOf } from "../../domain/outbox/NetBudget.ts"
+import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
+import { identityFile, limitsFile, storeFile } from "./NodeFiles.ts"
+
+/** Test ether costs nothing, and devnets are settled every few seconds. */
+export const testBudget = 100n * 10n ** 18n
+
+/** What the limits follow from. */
+export type Joined = Pick<JoinFile, "chainId" | "proofSystems" | "rollup" | "settling">
+
+/** Keeps three digits. */
+const roundedUp = (wei: bigint): bigint => {
+  const step = 10n ** BigInt(Math.max(String(wei).length - 3, 0))
+  return (wei + step - 1n) / step * step
+}
+
+/** The highest base fee that the rollup's fund refunds, if it has one. */
+export const refundedUpTo = ({ rollup: { parameters } }: Joined): bigint | undefined => hasFund(parameters) ? rulesOf(parameters).refundMaxBaseFee : undefined
+
+/** The limits with which one node can settle all blocks at that base fee. They must outlast L1's next fork. */
+export const deriveLimits = (joined: Joined, highestBaseFee = refundedUpTo(joined)): Partial<OperatorLimits> => {
+  const least = isDevelopmentChain(joined.chainId) ? testBudget : 0n
+  if (highestBaseFee === undefined) return least === 0n ? {} : { dailyBudget: least }
+  const blockTime = Math.max(Duration.toMillis(joined.rollup.blockTime), 1)
+  const limits = limitsFor(highestBaseFee, repricedGas(joined, newestFork), joined.settling, blockTime)
+  return {
+    maxFeePerGas: roundedUp(limits.maxFeePerGas),
+    dailyBudget: max(least, roundedUp(limits.dailyBudget)),
+    grossDailyBudget: max(grossBudgetOf({ dailyBudget: least }), roundedUp(limits.grossDailyBudget)),
+    claimAtLeast: roundedUp(limits.claimAtLeast)
+  }
+}
+
+/** The operator's own figures come first. A derived limit on all gas must leave room for its own limit of loss. */
+export const withOwnLimits = (derived: Partial<OperatorLimits>, own: Partial<OperatorLimits>): Partial<OperatorLimits> => {
+  const gross = derived.grossDailyBudget
+  return { ...derived, ...gross !== undefined && { grossDailyBudget: max(gross, own.dailyBudget ?? 0n) }, ...own }
+}
+
+const amount = Schema.optionalKey(Schema.BigIntFromString.check(Schema.isGreaterThanOrEqualToBigInt(0n)))
+
+/** A field that it lacks has the default of the configuration. */
+export const NodeLimits = Schema.Struct({
+  settling: Schema.Struct({ maxFeePerGas: amount, dailyBudget: amount, grossDailyBudget: amount, claimAtLeast: amount }),
+  work: Schema.Struct({ unblockAtLoss: Schema.Boolean })
+})
+export type NodeLimits = typeof NodeLimits.Type
+
+/** A node that has run before limits were derived keeps what it had. */
+const earlierLimits: NodeLimits = { settling: {}, work: { unblockAtLoss: false } }
+
+/**
+ * The limits of the node with this data folder.
+ *
+ * @param joined undefined while the rollup is not deployed
+ */
+export const limitsIn = (
+  data: string,
+  joined: Joined | undefined
+): Effect.Effect<NodeLimits, ConfigurationUnusable, FileSystem.FileSystem> =>
+  Effect.suspend(() => {
+    const has = (name: string): boolean => existsSync(join(data, name))
+    if (has(limitsFile)) return readConfigurationFile(NodeLimits, join(data, limitsFile))
+    if (has(storeFile) || has(identityFile)) return Effect.succeed(earlierLimits)
+    return Effect.succeed({ settling: joined === undefined ? {} : deriveLimits(joined), work: { unblockAtLoss: true } })
+  })
+
+/** Call it before anything else in the folder shows that the node has run. */
+export const storeLimits = (data: string, limits: NodeLimits): Effect.Effect<void, Error, FileSystem.FileSystem> =>
+  Effect.suspend(() => {
+    const file = join(data, limitsFile)
+    if (limits === earlierLimits || existsSync(file)) return Effect.void
+    return writeJson(file, Schema.encodeSync(NodeLimits)(limits), 0o600)
+  })

@@ -1,0 +1,81 @@
+/** What a node stores at its first start, so that no later file from the rollup's team changes it. */
+import { Effect } from "effect"
+import { mkdirSync, readFileSync, rmSync } from "node:fs"
+import { privateKeyToAccount } from "viem/accounts"
+import { expect, it } from "vitest"
+import { toHex32 } from "../../../src/domain/Hash.ts"
+import { operatorOf } from "../../../src/prover/node/buildNode.ts"
+import { admitCommands } from "../../../src/prover/node/KeyCommands.ts"
+import { decodeNodeConfig, readNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
+import { makeDataFolder } from "../../../src/prover/node/NodeFiles.ts"
+import { lignumHere } from "../../cli/lignum.ts"
+import { refusal, run, useFolder } from "../../support/files.ts"
+import { leastJoin, withFund } from "./configurations.ts"
+
+const { at, write } = useFolder()
+
+const ether = 10n ** 18n
+const url = "https://l1.example"
+const least = () => ({ join: at("join.json"), data: at("data"), l1: { url, keyFile: at("l1.key") } })
+const limitsOf = ({ settling, work }) => ({ settling, work })
+const embedded = (fields = {}) => run(decodeNodeConfig({ ...least(), ...fields }, "a program"))
+
+/** The part of a start that writes the data folder. */
+const start = async (fields) => {
+  const config = await embedded(fields)
+  await run(Effect.andThen(makeDataFolder(config.data), operatorOf(config, { account: privateKeyToAccount(toHex32(1n)) })))
+  return config
+}
+
+it.each([["a fund", withFund("100000000000")], ["no fund", leastJoin]])(
+  "with %s, `init`, a written file and a program give the same limits",
+  async (_, joinFile) => {
+    write("join.json", joinFile)
+    write("own.json", least())
+    await lignumHere(["init", "--join", at("join.json"), "--config", at("prover.json"), "--l1-key-file", at("l1.key"), "--l1", url])
+    const ofInit = limitsOf(await run(readNodeConfig(at("prover.json"))))
+    expect([limitsOf(await run(readNodeConfig(at("own.json")))), limitsOf(await embedded())]).toEqual([ofInit, ofInit])
+  }
+)
+
+it("a join.json that overstates the gas gives a limit of loss of 2 ETH", async () => {
+  const { rollup, ...rest } = withFund("100000000000")
+  write("join.json", { ...rest, rollup: { ...rollup, settlementGas: { ...rollup.settlementGas, update: "900000000" } } })
+  expect((await embedded()).settling).toMatchObject({ dailyBudget: 2n * ether, claimAtLeast: ether / 2n })
+  expect((await embedded({ settling: { dailyBudget: "9 ETH" } })).settling.dailyBudget).toBe(9n * ether)
+})
+
+it("no later join.json raises the limits of the first start", async () => {
+  write("join.json", withFund("10000000000"))
+  const first = limitsOf(await start())
+  write("join.json", withFund("200000000000"))
+  expect([limitsOf(await start()), limitsOf(await embedded())]).toEqual([first, first])
+  expect((await embedded({ data: at("new") })).settling.dailyBudget).toBeGreaterThan(first.settling.dailyBudget)
+})
+
+it("a node that has run without stored limits keeps the ones that it had", async () => {
+  write("join.json", withFund("200000000000"))
+  await start()
+  rmSync(at("data/limits.json"))
+  await start()
+  const { settling, work } = await embedded()
+  expect([settling.dailyBudget, settling.grossDailyBudget, work.unblockAtLoss]).toEqual([ether / 10n, undefined, false])
+})
+
+it("another command runs only with its own code", async () => {
+  const admit = (code?) => admitCommands(at("data"), [at("keys")], code)
+  const codeFor = async (command) => {
+    write("keys/manifest.json", { command })
+    return /--accept-command (\w+)/.exec(await refusal(admit()))[1]
+  }
+  mkdirSync(at("keys"))
+  await run(admit())
+  write("keys/manifest.json", { command: ["node", "prover.mjs"] })
+  await run(Effect.andThen(admit(), admit()))
+
+  const code = await codeFor(["node", "prover.mjs", "--new"])
+  await run(Effect.andThen(admit(code), admit()))
+  expect(await codeFor(["sh", "other.sh"])).not.toBe(code)
+  expect(await refusal(admit(code))).toContain("starts the program `sh other.sh`")
+  expect(JSON.parse(readFileSync(at("data/commands.json"), "utf8")).commands).toHaveLength(2)
+})
