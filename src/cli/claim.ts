@@ -35,12 +35,13 @@ export const claim = Command.make(
     }
     const drawn = yield* onL1(claimCredit(contracts, prover))
     if (drawn !== undefined) {
-      const { claimed, receiver } = drawn
+      const { claimed, gasCost, receiver } = drawn
       const to = receiver === prover ? "" : `, paid to ${receiver}`
-      const line = `prover ${prover} has claimed ${ether(claimed)}${to}`
-      return yield* print(json, { prover, claimed, receiver, owed }, [line, ...owedLines(owed)])
+      const line = `prover ${prover} has claimed ${ether(claimed)}${to}. The gas has cost ${ether(gasCost, claimed)}`
+      const loss = gasCost > claimed ? ["That is more than the credit. Let the node claim: it waits until that pays"] : []
+      return yield* print(json, { prover, claimed, receiver, gasCost, owed }, [line, ...loss, ...owedLines(owed)])
     }
-    yield* print(json, { prover, claimed: 0n, receiver: null, owed }, [
+    yield* print(json, { prover, claimed: 0n, receiver: null, gasCost: 0n, owed }, [
       `prover ${prover} has nothing to claim: its credit on L1 is 0 ETH`,
       ...owedLines(owed)
     ])

@@ -1,105 +1,108 @@
 /**
- * `lignum rewards`: lists what L1 has credited to a prover.
+ * `lignum rewards`: lists what L1 has credited to a prover. These are the credits of `lignum statement`.
  */
-import { Effect, Schema } from "effect"
+import { Effect, Option, Stream } from "effect"
 import { Command, Flag } from "effect/cli"
-import { ether } from "../domain/Ether.ts"
-import { creditKinds } from "../domain/contracts/Rewards.ts"
-import { owedLines } from "../domain/settling/Claiming.ts"
+import { type AccountPage, accountPages } from "../chains/l1/books/AccountPages.ts"
+import { Gaps } from "../chains/l1/books/Gaps.ts"
+import { accountsOf, owedAt, type Owner } from "../chains/l1/books/Holdings.ts"
+import { countLacking, readPayments } from "../chains/l1/books/Receipts.ts"
 import type { Credited } from "../chains/l1/Events.ts"
-import { readGasCosts } from "../chains/l1/account/GasCosts.ts"
-import { readCredits } from "../chains/l1/account/History.ts"
-import { readFunds } from "../chains/l1/account/ProverFunds.ts"
-import { commandClient, L1Client } from "../chains/l1/L1Client.ts"
+import type { History } from "../chains/l1/logs/Commands.ts"
+import { ether } from "../domain/Ether.ts"
+import { owedLines } from "../domain/settling/Claiming.ts"
 import { hasSource } from "../prover/node/hasSource.ts"
-import { json, moment, print, table } from "./support/output.ts"
-import { watched, watchedProver } from "./support/proverAccount.ts"
-import { csvLines } from "./support/rewardsCsv.ts"
-import { countOf } from "../domain/CountText.ts"
+import { CreditGroups, creditsIn, type GasOf } from "./books/creditGroups.ts"
+import { csvCells, csvColumns, type CsvLine, JsonList, writeRows } from "./books/exports.ts"
+import { booksFlags, isoTime, openBooks, periodJson, periodText } from "./books/period.ts"
+import { json, printLines, table } from "./support/output.ts"
 
-const timeOf = ({ at }: Credited): string => moment(1_000 * Number(at.timestamp))
+const flat = ({ amount, at, block, kind }: Credited) => {
+  return { time: isoTime(at.timestamp), l1Block: at.block, transaction: at.transaction, block, kind, amount }
+}
 
-const sum = (credits: ReadonlyArray<Credited>): bigint => credits.reduce((total, { amount }) => total + amount, 0n)
+/** Only the first line of a transaction has its gas cost, so that the column can be added up. */
+const csvLines = (credits: ReadonlyArray<Credited>, gasOf: GasOf): ReadonlyArray<CsvLine> =>
+  credits.map((credit, index) => {
+    const { transaction } = credit.at
+    return { ...flat(credit), gasCost: credits[index - 1]?.at.transaction === transaction ? 0n : gasOf(transaction) }
+  })
 
-/** One line for each day or update, with the amount of each kind that occurs. */
-const rows = (credits: ReadonlyArray<Credited>, by: "day" | "update", unit: string): ReadonlyArray<ReadonlyArray<string>> => {
-  const kinds = creditKinds.filter((kind) => credits.some((credit) => credit.kind === kind))
-  const groups = Map.groupBy(credits, (credit) => by === "day" ? timeOf(credit).slice(0, 10) : credit.at.transaction)
-  return [
-    [by === "day" ? "day" : "time", unit, ...kinds, "total", by === "day" ? "updates" : "transaction"],
-    ...[...groups.values()].map((group) => {
-      const blocks = group.map(({ block }) => block)
-      const [first, last] = [Math.min(...blocks), Math.max(...blocks)]
-      const transactions = new Set(group.map(({ at }) => at.transaction))
-      return [
-        by === "day" ? timeOf(group[0]!).slice(0, 10) : timeOf(group[0]!),
-        first === last ? `${first}` : `${first} to ${last}`,
-        ...kinds.map((kind) => ether(sum(group.filter((credit) => credit.kind === kind)))),
-        ether(sum(group)),
-        by === "day" ? `${transactions.size}` : group[0]!.at.transaction
-      ]
-    })
-  ]
+const readGas = Effect.fnUntraced(function*(history: History, owner: Owner, credits: ReadonlyArray<Credited>, gaps: Gaps) {
+  const payments = yield* readPayments(history, credits.map(({ at }) => at.transaction))
+  gaps.receipts += countLacking(payments)
+  const gasOf: GasOf = (transaction) => {
+    const payment = payments.get(transaction)
+    return payment && (accountsOf(owner).includes(payment.sender) ? payment.gasCost : 0n)
+  }
+  return gasOf
+})
+
+const flags = {
+  ...booksFlags,
+  by: Flag.Literals("by", ["day", "update"]).pipe(
+    Flag.withDescription("Add up each day or each update (default: each day, but nothing in CSV)"),
+    Flag.optional
+  ),
+  csv: Flag.Boolean("csv").pipe(
+    Flag.withDescription("Print every credit as a line of CSV, in wei and ETH, with its gas cost"),
+    Flag.withDefault(false)
+  ),
+  json
 }
 
 export const rewards = Command.make(
   "rewards",
-  {
-    ...watchedProver,
-    days: Flag.Int("days").pipe(
-      Flag.withSchema(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 10_000 }))),
-      Flag.withDescription("Number of days to look back (default 30)"),
-      Flag.withDefault(30)
-    ),
-    by: Flag.Literals("by", ["day", "update"]).pipe(Flag.withDescription("Add up each day or each update (default day)"), Flag.withDefault("day" as const)),
-    csv: Flag.Boolean("csv").pipe(Flag.withDescription("Print every credit as a line of CSV, in wei and ETH, with its gas cost"), Flag.withDefault(false)),
-    json
-  },
-  Effect.fn(function*({ by, csv, days, json, ...given }) {
-    const { contracts, node, payer, prover } = yield* watched(given)
-    const onL1 = Effect.provideService(L1Client, yield* commandClient(contracts))
-    const found = yield* onL1(readCredits(contracts, prover, days * 24 * 60 * 60))
-    const credits = found.filter((event) => event._tag === "Credited")
-    const skipped = found.filter(({ _tag }) => _tag === "LogsSkipped").map(({ at }) => at.block)
-    if (skipped.length > 0) {
-      yield* Effect.logWarning(
-        `the result lacks the credits in ${countOf(skipped.length, "L1 block")}, from block ${skipped[0]} on: ` +
-          "the provider does not return so many logs. `lignum balance` shows the exact credit"
-      )
-    }
-    const flat = credits.map(({ amount, at, block, kind }) => ({
-      time: new Date(1_000 * Number(at.timestamp)).toISOString(),
-      l1Block: at.block,
-      transaction: at.transaction,
-      block,
-      kind,
-      amount
+  flags,
+  Effect.fn(function*({ by, csv, json, ...given }) {
+    const { history, node, owner, period } = yield* openBooks(given)
+    const { prover } = owner
+    const gaps = new Gaps()
+    const owed = yield* owedAt(history, prover, history.latest.number)
+    if (owed === undefined) gaps.note("what the vault owes: the provider does not give its state")
+    const groups = new CreditGroups(Option.getOrElse(by, () => "day"))
+    const list = new JsonList()
+    const form = csv ? Option.isSome(by) ? "sums as CSV" : "CSV" : json ? "JSON" : "text"
+    // The output begins with the first page, so that a provider without the logs leaves it empty.
+    const begin = yield* Effect.cached(Effect.suspend(() => {
+      if (form === "JSON") return list.open({ prover, ...periodJson(period) }, "credits")
+      return csv ? writeRows([csvColumns]) : Effect.void
     }))
-    const { owed } = yield* Effect.catch(onL1(readFunds(contracts, prover)), ({ message }) => {
-      return Effect.as(Effect.logWarning(`the result lacks what the vault owes: ${message}`), { owed: undefined })
+    let total = 0n
+
+    const add = Effect.fnUntraced(function*(page: AccountPage) {
+      const credits = creditsIn(page.events)
+      const gasOf: GasOf = csv ? yield* readGas(history, owner, credits, gaps) : () => undefined
+      gaps.notePage(page)
+      total = credits.reduce((sum, { amount }) => sum + amount, total)
+      yield* begin
+      if (form === "CSV") yield* writeRows(csvLines(credits, gasOf).map(csvCells))
+      else if (form === "JSON") yield* list.add(credits.map(flat))
+      else groups.add(page.events, gasOf)
     })
+    yield* Stream.runForEach(accountPages(history, prover, period), add)
+    yield* begin
+
+    const missing = gaps.sentences(history.providers)
+    const { skippedBlocks } = gaps
+    for (const sentence of missing) yield* Effect.logWarning(`the result lacks ${sentence}`)
+    if (form === "JSON") {
+      return yield* list.close({ total, owed, missing, ...skippedBlocks.length > 0 && { skippedL1Blocks: skippedBlocks } })
+    }
     if (csv) {
       for (const line of owedLines(owed)) yield* Effect.logWarning(line)
-      const costs = yield* onL1(readGasCosts(contracts, [payer, prover], new Set(flat.map(({ transaction }) => transaction))))
-      const unknown = [...costs.values()].filter((cost) => cost === undefined).length
-      if (unknown > 0) yield* Effect.logWarning(`the L1 provider gave no receipt of ${countOf(unknown, "transaction")}, so their gas costs are empty`)
-      return yield* print(false, {}, csvLines(flat, costs))
+      return yield* writeRows(groups.csvLines.map(csvCells))
     }
     const unit = (yield* hasSource(node)) ? "batches" : "blocks"
-    const period = days === 1 ? "the last day" : `the last ${days} days`
-    yield* print(
-      json,
-      { prover, total: sum(credits), credits: flat, owed, ...skipped.length > 0 && { skippedL1Blocks: skipped } },
-      [
-        ...credits.length === 0 ? [] : [...table(rows(credits, by, unit)), ""],
-        `prover ${prover} was credited ${credits.length === 0 ? "nothing" : ether(sum(credits))} in ${period}`,
-        ...owedLines(owed)
-      ]
-    )
+    yield* printLines([
+      ...total === 0n ? [] : [...table(groups.rows(unit)), ""],
+      `prover ${prover} was credited ${total === 0n ? "nothing" : ether(total)} ${periodText(period, history.latest.timestamp)}`,
+      ...owedLines(owed)
+    ])
   })
 ).pipe(
   Command.withExamples([
     { command: "lignum rewards --config prover.json", description: "Add up each day of the last month" },
-    { command: "lignum rewards --config prover.json --days 365 --csv", description: "Export a year, for bookkeeping" }
+    { command: "lignum rewards --config prover.json --days 365 --csv", description: "Export a year's credits" }
   ])
 )

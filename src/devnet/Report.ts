@@ -7,7 +7,7 @@ import { Address, BlockHash, CheckpointId, TransactionHash } from "../domain/Has
 import { BlockNumber } from "../domain/Amount.ts"
 import { ProofSystemId } from "../domain/Proof.ts"
 import { updateWork } from "../chains/l1/Calls.ts"
-import { readEvents } from "../chains/l1/EventReader.ts"
+import { readEvents } from "../chains/l1/logs/Pages.ts"
 import type { L1Event } from "../chains/l1/Events.ts"
 import { L1, L1Unavailable, systemNameOf } from "../chains/l1/L1.ts"
 import type { SeenUpdate } from "../chains/l1/RollupState.ts"

@@ -7,7 +7,6 @@ import { createWalletClient, formatEther, http, parseEther } from "viem"
 import { anvil } from "viem/chains"
 import { l1Account } from "../../src/devnet/Chain.ts"
 import { toAddress, toHex32 } from "../../src/domain/Hash.ts"
-import { readGasCosts } from "../../src/chains/l1/account/GasCosts.ts"
 import { rewardVaultAbi } from "../../src/chains/l1/contracts/abi.ts"
 import { live } from "../rollup/deploying.ts"
 import { lastLine, lignumHere } from "./lignum.ts"
@@ -45,7 +44,7 @@ describe("a prover's account", () => {
       assert.match((yield* run("claim")).stdout, /nothing to claim: its credit on L1 is 0 ETH$/m)
 
       // The state update pays for a block that the prover has proven and submitted.
-      const payment = yield* Effect.promise(async () => {
+      yield* Effect.promise(async () => {
         await chain.setBalance({ address: stateUpdate, value: parseEther("5") })
         await chain.impersonateAccount({ address: stateUpdate })
         const wallet = createWalletClient({ account: stateUpdate, chain: anvil, transport: http(url) })
@@ -75,10 +74,6 @@ describe("a prover's account", () => {
       for (const [wei, ...added] of lines.map((line) => line.split(",").slice(5)))
         assert.deepStrictEqual(added, ["wei", formatEther(BigInt(wei!)), "0", "0"], "another account paid the gas")
       assert.strictEqual(lines.reduce((sum, line) => sum + BigInt(line.split(",")[5]!), 0n), credit)
-      const { effectiveGasPrice, gasUsed } = yield* Effect.promise(() => chain.getTransactionReceipt({ hash: payment }))
-      const unknown = toHex32(7n)
-      const costs = yield* readGasCosts({ deployment, url }, [stateUpdate], new Set([payment, unknown]))
-      assert.deepStrictEqual([...costs.values()], [gasUsed * effectiveGasPrice, undefined])
 
       // A thief of the node's key cannot take what it earns, once another address is named for it.
       const [cold, thief] = [toAddress(`0x${"c0".repeat(20)}`), toAddress(`0x${"bad0".repeat(10)}`)]
@@ -92,7 +87,7 @@ describe("a prover's account", () => {
       payTo(thief)
       assert.include(yield* refusal, `L1 pays them out to ${cold}, and only that address can change it`)
 
-      assert.deepStrictEqual(lastLine(yield* run("claim", "--json")), { prover, claimed: `${credit}`, receiver: cold, owed: "0" })
+      assert.deepInclude(lastLine(yield* run("claim", "--json")), { prover, claimed: `${credit}`, receiver: cold, owed: "0" })
       assert.match((yield* run("claim")).stdout, /nothing to claim: its credit on L1 is 0 ETH$/m)
       assert.strictEqual(yield* Effect.promise(() => chain.getBalance({ address: cold })), credit)
 

@@ -27,7 +27,7 @@ const settleNext = Effect.fnUntraced(function*(rollup) {
 
 /** Each entry is new once, and then final or withdrawn once. */
 const assertOrderly = (events) => {
-  const histories = Map.groupBy(events, (each) => `${each._tag} ${each.l1BlockHash} ${each.lastBlock}`)
+  const histories = Map.groupBy(events.filter(({ _tag }) => _tag !== "Start"), (each) => `${each._tag} ${each.l1BlockHash} ${each.lastBlock}`)
   for (const history of histories.values()) assert.match(history.map(({ status }) => status).join(), /^new,(final|withdrawn)$/)
 }
 

@@ -17,7 +17,7 @@ import { readVerifierCode } from "../../src/rollup/creation/VerifierCode.ts"
 import { HeaderUnavailable, newestOpenHeader } from "../../src/rollup/index.ts"
 import { routesOf } from "../../src/rollup/ledger/LedgerServer.ts"
 import { answerOpenHeader, watchRoutes } from "../../src/rollup/watch/WatchRoutes.ts"
-import { startHostileProvider } from "../e2e/attacks/hostileProvider.ts"
+import { RpcRefusal, startHostileProvider } from "../e2e/attacks/hostileProvider.ts"
 import { standInKeys } from "../e2e/op-stack/tools.ts"
 
 const listen = (routes) => listenHttp(routes, { host: "127.0.0.1", port: 0 }, { connections: 64 })
@@ -47,12 +47,25 @@ it.live("ST-9: it is the newest one with a checkpoint as of the block tag, whate
       return settle(world, { system: 1, tooFew: 0, mergers: [], ancestry: [], statement, submitter, proof, checkpoints: [checkpoint] })
     }
 
+    const anvil = createTestClient({ mode: "anvil", transport: http(world.url) })
+    // The manual asks for 64 states, and the finalized block is older.
+    const pruning = yield* startHostileProvider(world.url)
+    for (const method of ["eth_call", "eth_getCode"]) {
+      pruning.lie(method, async ([, block], ask) => {
+        const isPruned = Number(block) <= Number(await anvil.request({ method: "eth_blockNumber" })) - 64
+        return isPruned ? Promise.reject(new RpcRefusal("missing trie node")) : ask()
+      })
+    }
+
     assert.deepStrictEqual(yield* numbers(), [0, undefined])
     yield* Effect.all([certify(1), prove(1), finalize])
     yield* Effect.andThen(certify(4), () => Effect.forEach([2, 3], prove))
     assert.deepStrictEqual(yield* numbers(), [1, 1])
     yield* prove(4)
     assert.deepStrictEqual([yield* numbers(), yield* numbers({ stateUpdate })], [[4, 1], [4, 1]])
+    assert.deepStrictEqual(yield* numbers({ url: pruning.url }), [4, 1])
+    yield* Effect.promise(() => anvil.mine({ blocks: 50 }))
+    assert.deepStrictEqual([yield* numbers({ url: pruning.url }), yield* numbers({ url: pruning.url, stateUpdate })], [[4, 1], [4, 1]])
 
     const options = { program: "watch", url: provider.url, join: { chainId, registry, ledger: { url: honest } } }
     const watch = yield* listen(watchRoutes(options, Effect.never, Effect.never, yield* answerOpenHeader(options, 600_000)))

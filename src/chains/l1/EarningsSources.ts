@@ -7,7 +7,8 @@ import type { Address } from "../../domain/Hash.ts"
 import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
 import { rewardVaultAbi } from "./contracts/abi.ts"
 import { L1Unavailable, type EarningsSource } from "./L1.ts"
-import { narrowerThan } from "./LogWidth.ts"
+import { withRange } from "./logs/Filters.ts"
+import { eventsOf, quickReader } from "./logs/Pages.ts"
 import { hostsOf, type ProviderUrls, urlsOf } from "./Providers.ts"
 import { ProviderOf } from "./providers/HttpProvider.ts"
 import { Upstream } from "./providers/Upstream.ts"
@@ -46,8 +47,6 @@ const decoded = <A>(operation: string, isValid: (value: unknown) => value is A, 
 
 const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): EarningsSource => {
   const topics = encodeEventTopics({ abi: rewardVaultAbi, eventName: "Credited", args: { account } })
-  /** The most blocks whose logs the provider gives at once. */
-  let span = Infinity
 
   const header = (block: string): Effect.Effect<RpcBlock, L1Unavailable> => {
     const method = "eth_getBlockByNumber"
@@ -55,25 +54,17 @@ const sourceOf = (upstream: Upstream, { account, vault }: EarningsOptions): Earn
     return Effect.flatMap(asked, (reply) => decoded(method, Schema.is(RpcBlock), reply))
   }
 
-  const credited = Effect.fnUntraced(function*({ from, to }: BlockRange) {
-    let sum = 0n
-    for (let first = from; first <= to;) {
-      const blocks = Math.min(to - first + 1, span)
-      const filter = { address: vault, topics, fromBlock: numberToHex(first), toBlock: numberToHex(first + blocks - 1) }
-      const reply = yield* upstream.send({ method: "eth_getLogs", params: [filter] })
-      if (reply._tag === "Failure") {
-        // If even one block fails, the width was not the cause.
-        span = narrowerThan(blocks) ?? Infinity
-        if (span < blocks) continue
-      }
-      const isCrowded = reply._tag === "Failure" && reply.cause === "size"
-      sum += isCrowded ? 0n : sumOf(yield* decoded("eth_getLogs", Schema.is(CreditLogs), reply))
-      first += blocks
-    }
-    // A refusal may have been a passing one.
-    span += 1
-    return sum
+  const read = quickReader((from, to) => {
+    const filter = withRange({ address: [vault], topics }, { from, to })
+    return Effect.flatMap(upstream.send({ method: "eth_getLogs", params: [filter] }), (reply) => {
+      const isCrowded = from === to && reply._tag === "Failure" && reply.cause === "size"
+      if (isCrowded) return Effect.succeed([])
+      return Effect.map(decoded("eth_getLogs", Schema.is(CreditLogs), reply), (logs) => [sumOf(logs)])
+    })
   })
+
+  const credited = (range: BlockRange): Effect.Effect<bigint, L1Unavailable> =>
+    Effect.map(eventsOf(read, range), (sums) => sums.reduce((all, sum) => all + sum, 0n))
 
   return {
     finalized: Effect.map(header("finalized"), ({ number }) => Number(number)),

@@ -10,19 +10,20 @@ import type { Address } from "../../domain/Hash.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { checkpointRegistryAbi } from "./contracts/abi.ts"
 import type { Deployment } from "./contracts/Deployment.ts"
-import { scarceKinds } from "./CrowdedBlocks.ts"
-import { topicsOf } from "./EventDecoder.ts"
-import { widths } from "./LogWidth.ts"
+import type { EventKind } from "./Events.ts"
+import { type Emitters, emittersOf, filtersOfKinds, withRange } from "./logs/Filters.ts"
+import { type AskEvents, readNewest } from "./logs/Pages.ts"
 import { type ProviderUrls, urlsOf } from "./Providers.ts"
-import { judgesBytes } from "./providers/ErrorWords.ts"
+import { judgesBytes, tooMuch } from "./providers/ErrorWords.ts"
 import { ProviderOf } from "./providers/HttpProvider.ts"
 import { hasLogsOf } from "./providers/LogReader.ts"
 import type { Provider } from "./providers/Provider.ts"
 import { isEmpty, keptStates, neededStates, type RpcBlock, toleratedLag } from "./providers/Replies.ts"
 import { Upstream } from "./providers/Upstream.ts"
+import { foldedKinds } from "./RollupState.ts"
 
 export interface Asker {
-  readonly deployment: Pick<Deployment, "block" | "chainId" | "registry">
+  readonly deployment: Emitters & Pick<Deployment, "block" | "chainId" | "stateUpdate">
   /** The account that sends the program's transactions. Undefined if it sends none. */
   readonly account?: Address | undefined
   /** The gas of the smallest update, for a node. */
@@ -31,6 +32,12 @@ export interface Asker {
 
 /** The L1 blocks of 24 hours. */
 const day = 7_200
+
+/** The L1 blocks that a view reads at once while it follows the chain. */
+const followed = 32
+
+/** A crowd of logs rarely lasts for so many L1 blocks. */
+const crowd = 200
 
 /** Returns why the provider does not serve a kind of request, or undefined if it does. */
 type Trial = Effect.Effect<string | undefined>
@@ -76,15 +83,22 @@ const trialsOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Tri
     return Object.fromEntries(named)
   }
 
-  const logsFrom = Effect.fnUntraced(function*(from: number, last: number): Effect.fn.Return<string | undefined> {
-    let refusal: string | undefined
-    for (const width of new Set(widths.map((each) => Math.min(each, last - from + 1)))) {
-      const range = { fromBlock: numberToHex(last - width + 1), toBlock: numberToHex(last) }
-      refusal = yield* tries("eth_getLogs", { address: [registry], topics: [topicsOf(scarceKinds)], ...range })
-      if (refusal === undefined) break
+  const contracts = [...emittersOf(asker.deployment), asker.deployment.stateUpdate]
+  const logsOf = (kinds?: ReadonlyArray<EventKind>): AskEvents<never, string> => (from, to) => {
+    const trial = tries("eth_getLogs", withRange(filtersOfKinds(contracts, kinds)[0]!, { from, to }))
+    return Effect.flatMap(trial, (refusal) => refusal === undefined ? Effect.succeed([]) : Effect.fail(refusal))
+  }
+  const logsUpTo = Effect.fnUntraced(function*(last: number, blocks: number, kinds?: ReadonlyArray<EventKind>) {
+    const search = { from: Math.max(last - blocks + 1, 0), to: last, mostRequests: 1 }
+    const { failure } = yield* readNewest(logsOf(kinds), search)
+    if (failure !== undefined) {
+      // A stranger can crowd blocks, which the programs then pass. A provider that refuses the filter does so anywhere.
+      const elsewhere = last + crowd < number ? last + crowd : Math.max(last - crowd, 0)
+      const isCrowd = tooMuch.test(failure) && (yield* Effect.isSuccess(logsOf(kinds)(elsewhere, elsewhere)))
+      return isCrowd ? undefined : failure
     }
-    const omits = refusal === undefined && (yield* hasLogsOf(upstream, last)) === false
-    return omits ? `it shows no logs of block ${last}, although its header has some` : refusal
+    const omits = (yield* hasLogsOf(upstream, last)) === false
+    return omits ? `it shows no logs of block ${last}, although its header has some` : undefined
   })
   /** A provider may answer for an unknown transaction, and fail for one that it has. */
   const ofTransaction = (method: string): Trial =>
@@ -110,8 +124,8 @@ const trialsOf = (upstream: Upstream, asker: Asker): Readonly<Record<string, Tri
       "eth_call without a recipient": tries("eth_call", creation, at)
     })),
     "eth_getStorageAt": tries("eth_getStorageAt", registry, "0x0", block),
-    "eth_getLogs": logsFrom(0, number),
-    "eth_getLogs for the last 24 hours": logsFrom(oldestOf(day), oldestOf(day)),
+    "eth_getLogs": logsUpTo(number, followed, foldedKinds),
+    "eth_getLogs for the last 24 hours": logsUpTo(oldestOf(day), 1),
     "eth_getTransactionReceipt": ofTransaction("eth_getTransactionReceipt")
   }
   if (asker.account === undefined) return reading

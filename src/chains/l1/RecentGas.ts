@@ -5,7 +5,7 @@ import { getAbiItem, type Hash, isAddressEqual, type PublicClient } from "viem"
 import { type GasSamples, noSamples, samplesWanted } from "../../domain/fees/MeasuredGas.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { checkpointRegistryAbi, stateUpdateAbi } from "./contracts/abi.ts"
-import { type LogRange, newestLogs } from "./NewestLogs.ts"
+import { hasAny, type LogRange, newestLogs } from "./logs/Pages.ts"
 import { activeStateUpdate } from "./contracts/Getters.ts"
 
 /** The L1 blocks to search: an hour of Ethereum, and ten hours if that has nothing. */
@@ -28,7 +28,8 @@ const sample = async <Log extends Logged>(
   { fromBlock: from, toBlock: to }: LogRange,
   logsIn: (range: LogRange) => Promise<Array<Log>>
 ) => {
-  const logs = await newestLogs(logsIn, { from, to, sample: { blocks: spans.first, mostRequests } })
+  const search = { from: Number(from), to: Number(to), firstWidth: spans.first, mostRequests, isEnough: hasAny }
+  const logs = await newestLogs(logsIn, search)
   const samples = await Promise.all(
     logs.slice(-samplesWanted).map(async (log) => {
       const { gasUsed: gas, to } = await client.getTransactionReceipt({ hash: log.transactionHash })

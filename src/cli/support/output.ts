@@ -14,10 +14,13 @@ export const printLines = (lines: ReadonlyArray<string>) => {
   return Console.log(lines.flatMap((line) => fitLine(line, process.stdout)).join("\n"))
 }
 
-/** Prints a result as JSON with amounts as decimal strings, or as lines. */
+/** Amounts become decimal strings. */
+export const toJson = (result: object): string => JSON.stringify(result, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
+
+/** Prints a result as JSON, or as lines. */
 export const print = (asJson: boolean, result: object, lines: ReadonlyArray<string>) =>
   asJson
-    ? Console.log(JSON.stringify(result, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value))
+    ? Console.log(toJson(result))
     : printLines(lines)
 
 /** Formats a time in UTC. */

@@ -2,7 +2,7 @@
  * Combines the news of a devnet's ledger, L1 and nodes into one stream.
  */
 import { Clock, Context, Effect, Option, Stream } from "effect"
-import { readEvents } from "../../chains/l1/EventReader.ts"
+import { readEvents } from "../../chains/l1/logs/Pages.ts"
 import type { L1Event } from "../../chains/l1/Events.ts"
 import { L1, type L1Unavailable } from "../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"

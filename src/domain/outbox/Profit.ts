@@ -1,18 +1,30 @@
 /**
- * Adds up a prover's profit: what L1 has credited, less the gas of the node's transactions and the proofs that it
- * has bought. Pure.
+ * Adds up a prover's profit: what L1 has credited, less the gas of its account's transactions and the proofs that
+ * the node has bought. Pure. For the same time, the credits and the gas are those of its statement (`Statement.ts`).
  *
  * The store's other records cannot tell the profit. `earnings` lacks the credits from other provers' updates, and
  * `spendings` counts more than a receipt says, to guard the budget. L1's total credit cannot serve as it is, either:
  * that total may include months whose gas is unknown. So a book counts both sides from the same moment on.
  */
-import { Schema } from "effect"
+import { Schema, Struct } from "effect"
 import { day, type Spending } from "./Budget.ts"
 
 const Amount = Schema.BigIntFromString
 
 /** L1 executes an update that has lost its race, so `updates` includes those. */
-const Purpose = Schema.Literals(["updates", "redundant", "claims", "cancelled", "reverted", "other"])
+const GasByPurpose = Schema.Struct({
+  updates: Amount,
+  redundant: Amount,
+  claims: Amount,
+  cancelled: Amount,
+  reverted: Amount,
+  other: Amount,
+  bookings: Schema.optionalKey(Amount),
+  /** Transactions of the account that the node has not sent, such as those of `lignum claim` or a wallet. */
+  commands: Schema.optionalKey(Amount)
+})
+
+const Purpose = Schema.Literals(Struct.keys(GasByPurpose.fields))
 export type Purpose = typeof Purpose.Type
 
 /** An hour or a day in UTC, with what the node learned in it. */
@@ -23,10 +35,10 @@ export const Profit = Schema.Struct({
   since: Schema.Int,
   /** With refunds of gas. */
   credited: Amount,
-  gas: Schema.Record(Purpose, Amount),
+  gas: GasByPurpose,
   /** What proofs from a service have cost, or may still cost. Absent if the node has bought none. */
   proofs: Schema.optionalKey(Amount),
-  /** The account's transactions whose gas is not counted, such as those of `lignum claim` or a wallet. */
+  /** The account's transactions whose gas is not counted, because L1's providers no longer showed them. */
   uncounted: Schema.Int,
   /** Whether the node has skipped events of L1. A credit that was claimed during that gap is not counted. */
   hasGap: Schema.Boolean,
@@ -50,11 +62,13 @@ export const ProfitBook = Schema.Struct({
   profit: Profit,
   totals: Schema.NullOr(Totals),
   /** The newest payments. A retried commit or a reorganisation ends a nonce twice, and L1 charges it once. */
-  payments: Schema.Array(Schema.Struct({ nonce: Schema.Int, purpose: Purpose, paid: Amount }))
+  payments: Schema.Array(Schema.Struct({ nonce: Schema.Int, purpose: Purpose, paid: Amount })),
+  /** Each earlier nonce is counted, or among the `uncounted`, or was used before the book began. */
+  checkedNonce: Schema.optionalKey(Schema.Int)
 })
 export type ProfitBook = typeof ProfitBook.Type
 
-const kept = { hours: 24, days: 30, payments: 16 }
+const kept = { hours: 24, days: 30, payments: 16, uncheckedPayments: 1_024 }
 
 export const openBook = (since: number): ProfitBook => {
   const gas = { updates: 0n, redundant: 0n, claims: 0n, cancelled: 0n, reverted: 0n, other: 0n }
@@ -99,24 +113,57 @@ export interface Payment extends Pick<Spending, "kind" | "nonce" | "outcome"> {
   readonly paid: bigint
 }
 
-const purposeOf = ({ kind, outcome }: Payment): Purpose => {
-  if (outcome !== "done") return outcome === "undone" ? "cancelled" : "reverted"
-  return kind === "update" ? "updates" : kind === "claim" ? "claims" : kind === "redundant" ? kind : "other"
+const purposes: Partial<Record<Payment["kind"], Purpose>> = {
+  update: "updates",
+  redundant: "redundant",
+  claim: "claims",
+  book: "bookings"
 }
 
-/** Counts a receipt. A foreign transaction has none, and shows as a skipped nonce at the next payment. */
-export const withPayment = (book: ProfitBook, payment: Payment, now: number): ProfitBook => {
-  if (payment.outcome === "foreign") return book
-  const [{ payments, profit }, { nonce, paid }, purpose] = [book, payment, purposeOf(payment)]
+const purposeOf = ({ kind, outcome }: Payment): Purpose => {
+  if (outcome !== "done") return outcome === "undone" ? "cancelled" : "reverted"
+  return purposes[kind] ?? "other"
+}
+
+const withGas = (book: ProfitBook, { nonce, paid, purpose }: ProfitBook["payments"][number], now: number): ProfitBook => {
+  const { checkedNonce = Infinity, payments, profit } = book
   const earlier = payments.find((each) => each.nonce === nonce) ?? { nonce, purpose, paid: 0n }
   const gas = { ...profit.gas }
-  gas[earlier.purpose] -= earlier.paid
-  gas[purpose] += paid
-  const skipped = payments.length === 0 ? 0 : nonce - 1 - Math.max(...payments.map((each) => each.nonce))
-  const sums = { ...profit, gas, uncounted: profit.uncounted + Math.max(skipped, 0) }
-  return {
-    ...book,
-    profit: withHistory(sums, now, 0n, paid - earlier.paid),
-    payments: [...payments.filter((each) => each !== earlier), { nonce, purpose, paid }].slice(-kept.payments)
-  }
+  gas[earlier.purpose] = (gas[earlier.purpose] ?? 0n) - earlier.paid
+  gas[purpose] = (gas[purpose] ?? 0n) + paid
+  const all = [...payments.filter((each) => each !== earlier), { nonce, purpose, paid }]
+  const needed = all.filter((each, index) => each.nonce >= checkedNonce || index >= all.length - kept.payments)
+  const counted = withHistory({ ...profit, gas }, now, 0n, paid - earlier.paid)
+  return { ...book, profit: counted, payments: needed.slice(-kept.uncheckedPayments) }
+}
+
+/** Counts a receipt of the outbox. It has none of a foreign transaction, which `withCommands` counts. */
+export const withPayment = (book: ProfitBook, payment: Payment, now: number): ProfitBook => {
+  const { nonce, outcome, paid } = payment
+  return outcome === "foreign" ? book : withGas(book, { nonce, paid, purpose: purposeOf(payment) }, now)
+}
+
+/** The nonces before one that the account has used since the book began, and whose gas the book lacks. */
+export const unknownNonces = ({ checkedNonce, payments }: ProfitBook, before: number): ReadonlyArray<number> => {
+  const known = new Set(payments.map(({ nonce }) => nonce))
+  const first = checkedNonce ?? before
+  // A faulty provider can name any nonce.
+  const length = Math.min(Math.max(before - first, 0), kept.uncheckedPayments)
+  return Array.from({ length }, (_, index) => before - length + index).filter((nonce) => !known.has(nonce))
+}
+
+/** What L1 shows of the account's transactions before a nonce. */
+export interface Commands {
+  readonly before: number
+  /** The gas of each nonce whose receipt it has shown, in wei. */
+  readonly paid: ReadonlyMap<number, bigint>
+}
+
+/** Counts the transactions that the node has not sent. */
+export const withCommands = (book: ProfitBook, { before, paid }: Commands, now: number): ProfitBook => {
+  const unknown = unknownNonces(book, before)
+  const shown = unknown.filter((nonce) => paid.has(nonce))
+  const counted = shown.reduce((sum, nonce) => withGas(sum, { nonce, paid: paid.get(nonce)!, purpose: "commands" }, now), book)
+  const profit = { ...counted.profit, uncounted: counted.profit.uncounted + unknown.length - shown.length }
+  return { ...counted, profit, checkedNonce: before }
 }

@@ -2,7 +2,7 @@
  * Tries a control host's dependencies, while none of its roles may need them.
  */
 import { Effect, Option } from "effect"
-import { l1Alarm } from "../../chains/l1/EventReader.ts"
+import { l1Alarm } from "../../chains/l1/Waiting.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { RollupView } from "../../chains/l1/RollupView.ts"
 import { askingLedger } from "../../chains/ledger/Follower.ts"

@@ -3,12 +3,13 @@
  * program makes of them. The node stores nothing for a reader, so any host can answer, at any time.
  *
  * A block number would not do as a cursor: after a reorganisation, L1 no longer shows what the reader was told. So the
- * cursor also has the entries that are not final yet, and each page is compared with them.
+ * cursor also has the entries that are not final yet, and each page is compared with them. And it has what L1 held
+ * at its block, so that a gap right after it shows.
  *
  * Example: a reader stops after the settlement of blocks 1 to 4 was `new`. L1 replaces that block, and includes the
  * update again. From its cursor, the reader gets the first one as `withdrawn`, and the second as `new`, then `final`.
  */
-import { Duration, Effect, Option, Schema, Stream } from "effect"
+import { Duration, Effect, Equal, Option, Schema, Stream, Struct } from "effect"
 import { Rpc } from "effect/rpc"
 import { Address, BlockHash, Bytes32, TransactionHash } from "../../domain/Hash.ts"
 import { Deadline } from "../rpc/Deadline.ts"
@@ -34,7 +35,9 @@ const Credit = Schema.TaggedStruct("Credit", {
   earned: Schema.BigIntFromString,
   refunded: Schema.BigIntFromString,
   /** False if the block has too many logs to read. Both amounts are then 0, and the credit is unknown. */
-  isComplete: Schema.Boolean
+  isComplete: Schema.Boolean,
+  /** Whether the account's claims or its stored credit prove the amounts. Otherwise they are the providers' word. */
+  isProven: Schema.optionalKey(Schema.Boolean)
 })
 
 export const Entry = Schema.Union([Settlement, Credit])
@@ -45,6 +48,20 @@ export const idOf = (entry: Entry): string => {
   return `${entry.l1BlockHash} ${entry._tag === "Settlement" ? entry.lastBlock : "credit"}`
 }
 
+/** A later proof does not make an entry another one. */
+export const isSameEntry = (one: Entry, other: Entry): boolean => {
+  return Equal.equals({ ...one, isProven: true }, { ...other, isProven: true })
+}
+
+/** What L1 held before a block, as far as that is proven (`chains/l1/logs/Tally.ts`). */
+const Tally = Schema.Struct({
+  tip: Schema.optionalKey(Schema.Struct({ number: Schema.Int, hash: Schema.optional(Schema.String) })),
+  credit: Schema.optionalKey(Schema.BigIntFromString)
+})
+
+const TallyBefore = Schema.Struct({ l1Block: Natural, ...Tally.fields })
+export type TallyBefore = typeof TallyBefore.Type
+
 /** Where a reader is. */
 const Place = Schema.Struct({
   /** Names the chain, the rollup and the account. */
@@ -52,7 +69,9 @@ const Place = Schema.Struct({
   /** The first L1 block that the reader has not finished. */
   from: Natural,
   /** The entries that it knows, and that are not final yet. */
-  open: Schema.Array(Entry)
+  open: Schema.Array(Entry),
+  /** For the block `from`. */
+  before: Schema.optionalKey(Tally)
 })
 
 export const Page = Schema.Struct({
@@ -60,8 +79,10 @@ export const Page = Schema.Struct({
   from: Natural,
   /** From that block on, in L1's order. */
   entries: Schema.Array(Entry),
-  /** The open entries whose blocks L1 has replaced. */
+  /** The open entries that L1 does not have. */
   withdrawn: Schema.Array(Entry),
+  /** For each block at which a cursor of this page can stand. */
+  tallies: Schema.optionalKey(Schema.Array(TallyBefore)),
   /** The page's last block that L1 cannot replace. It may be before `from`. */
   final: Schema.Int,
   /** The hash of the node's newest L1 block, if the page reaches it. */
@@ -69,18 +90,18 @@ export const Page = Schema.Struct({
 })
 export type Page = typeof Page.Type
 
-/** The node's L1 providers no longer have the logs that follow a cursor. */
+/** The L1 providers no longer have the logs that follow a cursor. */
 export class HistoryGone extends Schema.TaggedError<HistoryGone>()("HistoryGone", { l1Block: Schema.Int }) {
   override get message(): string {
-    return `the node's L1 providers lack the logs from block ${this.l1Block} on: ` +
-      "give the node a provider that keeps older logs, or start without a cursor, and miss those events"
+    return `the L1 providers lack the logs from block ${this.l1Block} on: ` +
+      "add a provider that keeps older logs, or start without a cursor, and miss those events"
   }
 }
 
 /** A cursor is damaged, or belongs to another chain, rollup or account. */
 export class CursorRefused extends Schema.TaggedError<CursorRefused>()("CursorRefused", { reason: Schema.String }) {
   override get message(): string {
-    return `cannot continue from this cursor, because ${this.reason}: pass the \`cursor\` of this node's event, or none`
+    return `cannot continue from this cursor, because ${this.reason}: pass the \`cursor\` of this stream's event, or none`
   }
 }
 
@@ -93,13 +114,16 @@ export const historyRpc = Rpc.make("history", {
 
 export type Question = Rpc.Payload<typeof historyRpc>
 
-/** What L1 has done with a settlement or a credit. */
-export type SettlementEvent = Entry & {
-  /** First `new`, and later either `final`, or `withdrawn` by a reorganisation of L1. */
-  readonly status: "new" | "final" | "withdrawn"
-  /** Store this text together with the event's effect, and pass it to `events` to continue after the event. */
-  readonly cursor: string
-}
+/** Store this text together with the event's effect, and pass it to `events` to continue after the event. */
+type WithCursor = { readonly cursor: string }
+
+/** What L1 has done with a settlement or a credit: first `new`, and later either `final` or `withdrawn`. */
+type EntryEvent = Entry & WithCursor & { readonly status: "new" | "final" | "withdrawn" }
+
+/** Gives a new reader its first cursor, if no other event does. The stream covers L1's blocks from `l1Block` on. */
+type StartEvent = WithCursor & { readonly _tag: "Start"; readonly status: "started"; readonly l1Block: number }
+
+export type SettlementEvent = EntryEvent | StartEvent
 
 /** `done` counts the entries of the block `from` that were final already. */
 const Cursor = Schema.fromJsonString(Schema.Struct({ ...Place.fields, done: Natural }))
@@ -111,9 +135,13 @@ const encodeCursor = Schema.encodeSync(Cursor)
 const eventsOf = (page: Page, before: Cursor | null): readonly [ReadonlyArray<SettlementEvent>, Cursor] => {
   let { done, from } = before ?? { done: 0, from: page.from }
   const open = new Map(before?.open.map((entry) => [idOf(entry), entry]))
-  const cursor = (): Cursor => ({ subject: page.subject, from, done, open: [...open.values()] })
+  const tallies = new Map(page.tallies?.map((tally) => [tally.l1Block, Struct.omit(tally, ["l1Block"])]))
+  const cursor = (): Cursor => {
+    const tally = tallies.get(from) ?? (from === before?.from ? before.before : undefined)
+    return { subject: page.subject, from, done, open: [...open.values()], ...tally && { before: tally } }
+  }
   const events: Array<SettlementEvent> = []
-  const tell = (status: SettlementEvent["status"], entry: Entry): void => {
+  const tell = (status: EntryEvent["status"], entry: Entry): void => {
     if (status === "new") open.set(idOf(entry), entry)
     else open.delete(idOf(entry))
     events.push({ ...entry, status, cursor: encodeCursor(cursor()) })
@@ -126,7 +154,12 @@ const eventsOf = (page: Page, before: Cursor | null): readonly [ReadonlyArray<Se
     from = entry.l1Block
     tell("final", entry)
   }
-  return [events, page.final < from ? cursor() : { ...cursor(), from: page.final + 1, done: 0 }]
+  if (page.final >= from) {
+    from = page.final + 1
+    done = 0
+  }
+  if (before !== null || events.length > 0) return [events, cursor()]
+  return [[{ _tag: "Start", status: "started", l1Block: page.from, cursor: encodeCursor(cursor()) }], cursor()]
 }
 
 export const eventsAfter = <E>(

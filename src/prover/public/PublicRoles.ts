@@ -89,7 +89,7 @@ interface Following {
    * Each update of the rollup, and each credit of the node's account, in L1's order. A slow reader misses nothing. The
    * stream ends only with an error.
    *
-   * @param cursor that of the last event which the program has handled. Default: begin with L1's newest 64 blocks
+   * @param cursor that of the last event which the program has handled. Default: begin with L1's newest 60 blocks
    */
   readonly events: (cursor?: string) => Stream.Stream<SettlementEvent, HistoryGone | CursorRefused | NodeLost>
 }

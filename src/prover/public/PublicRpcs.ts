@@ -2,7 +2,7 @@
  * Version 1 of the public calls: what a tool may ask of a node's roles (ND-2).
  *
  * The calls between roles change with lignum. These do not, because a tool outlives the node that it was written for.
- * An answer may gain an optional field, and nothing else may change. Any other change needs a second group with a
+ * A call may gain an optional field that either side can ignore. Any other change needs a second group with a
  * protocol name of its own, which nodes then serve beside this one. `test/e2e/promises/PublicCalls.test.ts` checks that.
  */
 import { Duration, Schema, Struct } from "effect"

@@ -61,7 +61,7 @@ interface Id {
 
 export const outgoingTables = Effect.gen(function*() {
   const { commit, dialect, news, now, read, sql } = yield* Database
-  const { countCredits, countPayment } = yield* profitNote
+  const { countCommands, countCredits, countPayment, profitBook } = yield* profitNote
   const readSpan = yield* reading("proofs", "end_number", Schema.Struct({ firstProofAt: Time, lastProofAt: Time }))
   const readConfirmed = yield* reading("outgoing", "id", ConfirmedRow)
   const readEarnings = yield* reading("earnings", "nonce", EarningRow)
@@ -226,6 +226,8 @@ export const outgoingTables = Effect.gen(function*() {
     putVariant,
     settleOutgoing,
     countCredits,
+    countCommands,
+    profitBook,
     putAudited,
     pruneOutgoing,
     spendings: Effect.fn("Store.spendings")(function*(since: number) {

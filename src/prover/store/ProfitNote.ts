@@ -4,7 +4,18 @@
  */
 import { Clock, Effect, Equal, Option, Schema } from "effect"
 import type { SqlError } from "effect/sql"
-import { openBook, type Payment, type Profit, ProfitBook, type Totals, withPayment, withProofs, withTotals } from "../../domain/outbox/Profit.ts"
+import {
+  type Commands,
+  openBook,
+  type Payment,
+  type Profit,
+  ProfitBook,
+  type Totals,
+  withCommands,
+  withPayment,
+  withProofs,
+  withTotals
+} from "../../domain/outbox/Profit.ts"
 import { Database } from "./Database.ts"
 import { notes } from "./Notes.ts"
 import { inJson, withoutNews } from "./Rows.ts"
@@ -31,6 +42,9 @@ export const profitNote = Effect.gen(function*() {
     countPayment: (payment: Payment): Changed => change((book, now) => withPayment(book, payment, now)),
     /** Runs in the transaction that stores the purchase. */
     countProofs: (cost: bigint): Changed => change((book, now) => withProofs(book, cost, now)),
+    profitBook: Effect.orDie(Effect.map(note(name), (text) => Option.getOrUndefined(decode(text)))),
+    countCommands: (commands: Commands): Effect.Effect<void> =>
+      commit(withoutNews(change((book, now) => withCommands(book, commands, now)))).pipe(Effect.asVoid, Effect.orDie),
     countCredits: Effect.fnUntraced(function*(totals: Totals): Effect.fn.Return<Profit, SqlError.SqlError> {
       const stored = Option.getOrUndefined(decode(yield* note(name)))
       if (stored !== undefined && Equal.equals(stored.totals, totals)) return stored.profit

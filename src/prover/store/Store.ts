@@ -9,7 +9,7 @@ import { BlockNumber, Wei } from "../../domain/Amount.ts"
 import { Address, type BlockHash, type Bytes32, type ProofId, TransactionHash } from "../../domain/Hash.ts"
 import type { Spending } from "../../domain/outbox/Budget.ts"
 import { type Outgoing, OutgoingKind, type Variant } from "../../domain/outbox/Outgoing.ts"
-import type { Profit, Totals } from "../../domain/outbox/Profit.ts"
+import type { Commands, Profit, ProfitBook, Totals } from "../../domain/outbox/Profit.ts"
 import type { AncestryProof, Proof, ProofSystemId } from "../../domain/Proof.ts"
 import { creditKinds } from "../../domain/contracts/Rewards.ts"
 import type { Fence } from "./Fence.ts"
@@ -107,6 +107,9 @@ export class Store extends Context.Service<Store, {
   readonly settleOutgoing: (id: string, state: Outgoing["state"], spending?: Charge) => Effect.Effect<void, never, Fence>
   /** Adds the credits since the last totals to the profit, and returns the profit. */
   readonly countCredits: (totals: Totals) => Effect.Effect<Profit>
+  /** Adds the gas of transactions that the node has not sent. */
+  readonly countCommands: (commands: Commands) => Effect.Effect<void>
+  readonly profitBook: Effect.Effect<ProfitBook | undefined>
   /** The costs of transactions since a time in milliseconds since 1970, in no particular order. */
   readonly spendings: (since: number) => Effect.Effect<ReadonlyArray<Spending>>
   /** The newest reverts of a kind since its last success, at most 32. */

@@ -6,11 +6,12 @@
  * checkpoint has the id of the one before.
  */
 import { Effect } from "effect"
-import { readEvents } from "../../chains/l1/EventReader.ts"
-import type { L1, L1Unavailable } from "../../chains/l1/L1.ts"
+import { readEvents } from "../../chains/l1/logs/Pages.ts"
+import type { L1 } from "../../chains/l1/L1.ts"
+import { checkpointsIn } from "../../chains/l1/logs/Depth.ts"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
-import type { BatchStore, Certified, StoreFault } from "./BatchStore.ts"
+import type { BatchStore, StoreFault } from "./BatchStore.ts"
 
 export interface HistoryParts {
   readonly l1: Pick<L1["Service"], "deployedAt" | "events" | "latest">
@@ -37,10 +38,7 @@ export class OldCheckpoints {
     if (first === undefined || first.parent === genesis || (yield* store.isLive(first.parent))) return
     if ((yield* uptime) < this.#triedAt + pause) return
     yield* Effect.logInfo(`reads the checkpoints before batch ${first.number} from L1's logs`)
-    const events = (from: number, to: number): Effect.Effect<ReadonlyArray<Certified>, L1Unavailable> =>
-      Effect.map(l1.events(from, to, ["CheckpointRegistered"]), (all) => {
-        return all.filter((event) => event._tag === "CheckpointRegistered")
-      })
+    const events = checkpointsIn(l1)
     const seen = yield* Effect.orElseSucceed(readEvents({ events, latest: l1.latest }, l1.deployedAt, block.number), () => [])
     this.#triedAt = yield* uptime
     yield* store.addAncestors(first, seen)

@@ -8,10 +8,10 @@
  * their own. The estimate of the reserve counts each update in those blocks as an average one.
  */
 import { Effect, Result } from "effect"
-import { scarceKinds } from "../../chains/l1/CrowdedBlocks.ts"
+import { scarceKinds } from "../../chains/l1/logs/Crowds.ts"
 import { type EventKind, LogsSkipped } from "../../chains/l1/Events.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
-import type { LogSource } from "../../chains/l1/LogDepth.ts"
+import type { LogSource } from "../../chains/l1/logs/Depth.ts"
 import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
 import { type Events, only } from "./Activity.ts"
 

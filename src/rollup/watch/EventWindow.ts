@@ -2,13 +2,13 @@
  * Keeps the events of the newest L1 blocks, for shares and estimates.
  *
  * The window is read from its newest block backwards. So a provider with few logs or narrow ranges gives a shorter
- * window, where `EventReader` would fail or make thousands of requests.
+ * window, where a forward reading would fail or make thousands of requests.
  */
-import { Effect, Result } from "effect"
+import { Effect } from "effect"
 import type { L1Event } from "../../chains/l1/Events.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
-import type { LogSource } from "../../chains/l1/LogDepth.ts"
-import { narrowerThan, widths } from "../../chains/l1/LogWidth.ts"
+import type { LogSource } from "../../chains/l1/logs/Depth.ts"
+import { readNewest } from "../../chains/l1/logs/Pages.ts"
 
 /** A day of Ethereum. */
 const windowBlocks = 7_200
@@ -38,23 +38,11 @@ export const advanceWindow = Effect.fnUntraced(function*(
 ): Effect.fn.Return<EventWindow, L1Unavailable> {
   const oldest = Math.max(source.deployedAt, latest - windowBlocks)
   const first = Math.max(oldest, Math.min(known.upTo, latest) - overlap + 1)
-  let read: ReadonlyArray<L1Event> = []
-  let to = latest
-  let width: number | undefined = widths[0]
-  for (let requests = 0; to >= first && width !== undefined && requests < mostRequests; requests++) {
-    if (read.length >= mostEvents) break
-    const blocks: number = Math.min(width, to - first + 1)
-    const answer = yield* Effect.result(source.events(to - blocks + 1, to))
-    if (Result.isSuccess(answer)) {
-      read = answer.success.concat(read)
-      to -= blocks
-      continue
-    }
-    width = narrowerThan(blocks)
-    // A passing fault must not cost the known events, which are dropped if a gap remains.
-    const mayPass = known.events.length > 0 && answer.failure.historyMissing !== true
-    if (width === undefined && (to === latest || mayPass)) return yield* answer.failure
-  }
-  const kept = to >= first ? [] : known.events.filter(({ at }) => at.block >= oldest && at.block < first)
-  return { events: kept.concat(read).slice(-mostEvents), upTo: latest }
+  const isEnough = ({ length }: ReadonlyArray<L1Event>): boolean => length >= mostEvents
+  const { events, failure, from } = yield* readNewest(source.events, { from: first, to: latest, mostRequests, isEnough })
+  // A passing fault must not cost the known events, which are dropped if a gap remains.
+  const mayPass = known.events.length > 0 && failure?.historyMissing !== true
+  if (failure !== undefined && (from > latest || mayPass)) return yield* failure
+  const kept = from > first ? [] : known.events.filter(({ at }) => at.block >= oldest && at.block < first)
+  return { events: kept.concat(events).slice(-mostEvents), upTo: latest }
 })

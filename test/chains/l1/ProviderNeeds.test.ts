@@ -3,15 +3,17 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { toHex, zeroAddress, zeroHash } from "viem"
-import { watchNeeds } from "../../../src/chains/l1/ProviderNeeds.ts"
+import { refusalsOf, watchNeeds } from "../../../src/chains/l1/ProviderNeeds.ts"
 import { ProviderOf } from "../../../src/chains/l1/providers/HttpProvider.ts"
+import { ProviderError } from "../../../src/chains/l1/providers/Provider.ts"
 import { activeAlarms, Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { behind } from "./clients/behind.ts"
 import { clients, strictest } from "./clients/profiles.ts"
+import { contracts } from "./logs/standInL1.ts"
 
 const head = 100_000
 const unclear = { code: -32_042, reason: "not on this plan" }
-const deployment = { block: 5, chainId: 1, registry: zeroAddress }
+const deployment = { ...contracts, block: 5, chainId: 1 }
 
 const sound = ({ method, params: [tag] = [] }) => {
   const block = { number: String(tag).startsWith("0x") ? tag : toHex(head), hash: zeroHash, timestamp: "0x0" }
@@ -69,3 +71,13 @@ it.effect("only a program that sends needs a provider that takes transactions", 
     yield* start(readOnly, zeroAddress)
     assert.include((yield* messages)[0], "eth_sendRawTransaction")
   }).pipe(Effect.provide(Alarms.layer)))
+
+it.effect.each([
+  ["addresses", ({ address }) => address.length > 4],
+  ["topics", ({ topics }) => topics[0].length > 22]
+])("the trials find a limit of %s that the programs' own requests exceed", ([what, exceeds]) =>
+  Effect.gen(function*() {
+    const refusal = new ProviderError({ code: -32_602, reason: `too many ${what}` })
+    const request = (each) => each.method === "eth_getLogs" && each.params[0].address && exceeds(each.params[0]) ? Effect.fail(refusal) : sound(each)
+    assert.include((yield* refusalsOf({ name: "a", request }, { deployment })).at(-1).request, "eth_getLogs")
+  }))

@@ -6,7 +6,7 @@ const guides = [
   [["init", "register", "balance", "crs"], "[Join a rollup](../prover/join.md)"],
   [["node"], "[Join a rollup](../prover/join.md), [Several hosts](../prover/hosts.md)"],
   [["config"], "[Configuration](configuration.md)"],
-  [["price", "rewards", "claim"], "[Earnings and limits](../prover/money.md)"],
+  [["price", "rewards", "statement", "claim"], "[Earnings and limits](../prover/money.md)"],
   [["status", "doctor", "jobs", "updates"], "[Monitoring and troubleshooting](../prover/troubleshooting.md)"],
   [["authorise"], "[Protect the key](../prover/keys.md#keep-the-bonds-key-offline)"],
   [["leave", "withdraw"], "[Leave](../prover/maintenance.md#leave)"],

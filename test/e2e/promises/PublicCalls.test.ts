@@ -1,6 +1,6 @@
 /**
  * Each version of the public calls keeps its form on the wire, because released tools depend on it. `public-vN.txt` lists
- * each value of each call. An answer may gain an optional field: add its line by hand, and never change another one.
+ * each value of each call. A call may gain an optional field: add its line by hand, and never change another one.
  * `test/prover/public/connectToNode.slow.test.ts` pins the protocol's name and the lines around these values.
  */
 import { assert, it } from "@effect/vitest"
@@ -46,5 +46,5 @@ it.each([[1, PublicRpcs], [2, HistoryRpcs]])("ND-2: the public calls of version 
   const pinned = readFileSync(join(import.meta.dirname, `public-v${version}.txt`), "utf8").trim().split(/\r?\n/)
   assert.deepStrictEqual(pinned.filter((line) => !present.has(line)), [], "released tools need these")
   const added = [...present].filter((line) => !pinned.includes(line))
-  assert.deepStrictEqual(added, [], `only an optional field of an answer may be added to public-v${version}.txt`)
+  assert.deepStrictEqual(added, [], `only an optional field may be added to public-v${version}.txt`)
 })

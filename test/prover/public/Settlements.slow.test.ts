@@ -2,14 +2,15 @@
 /** The stream of settlements, from real nodes on real contracts. The verifier is a STAND-IN, and the test plays the provers. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Effect, Exit, Layer, Redacted, Scope, Stream } from "effect"
+import { Context, Effect, Exit, Layer, Redacted, Scope, Stream, Struct } from "effect"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 import { privateKeyToAddress } from "viem/accounts"
+import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { l1Accounts } from "../../../src/devnet/Chain.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
-import { CursorRefused, HistoryGone, runHost, Settlements } from "../../../src/prover/index.ts"
+import { CursorRefused, followSettlements, HistoryGone, runHost, Settlements } from "../../../src/prover/index.ts"
 import { prunedAnswers, startPrunedProvider } from "../../chains/l1/prunedProvider.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { blocksIn, textOf } from "../../e2e/documents/pages.ts"
@@ -46,7 +47,7 @@ const startRollup = Effect.gen(function*() {
 
 const follow = Effect.fnUntraced(function*(stream) {
   const seen = []
-  yield* Effect.forkScoped(Stream.runForEach(stream, (event) => Effect.sync(() => seen.push(event))))
+  yield* Effect.forkScoped(Stream.runForEach(Stream.filter(stream, ({ _tag }) => _tag !== "Start"), (event) => Effect.sync(() => seen.push(event))))
   return seen
 })
 
@@ -72,7 +73,6 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
         yield* bot.start("node bot.mts")
         yield* settle
         yield* until("the first update is new", () => seen.length === 2)
-        // The bot has no cursor yet, so it must begin before that update is 64 blocks old.
         yield* reports("new")
         const { transactions: [sent] } = yield* wait(() => chain.getBlock({ includeTransactions: true }))
         yield* wait(() => chain.request({ method: "anvil_reorg", params: [1, []] }))
@@ -113,8 +113,8 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       yield* settle
       yield* until("the update is new", () => seen.length === 2)
       let emptied = 0
-      // Only the stream asks for two kinds of logs.
-      const isOfStream = ({ topics }) => topics?.[0]?.length === 2
+      // Only the stream asks for four kinds of logs.
+      const isOfStream = ({ topics }) => topics?.[0]?.length === 4
       provider.lie("eth_getLogs", ([filter], ask) => isOfStream(filter) ? (emptied++, []) : ask())
       yield* settle
       yield* mine(70)
@@ -141,6 +141,31 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       assert.deepStrictEqual(passed.map((event) => [event.l1Block, event.lastBlock ?? event.isComplete]), [[crowded, 6], [crowded, false]])
     }).pipe(Effect.scoped))
 
+  it.effect("needs only join.json and a provider without old logs, and continues from a node's cursor", () =>
+    Effect.gen(function*() {
+      const { chain, config, folder, l1, mine, settle } = yield* startRollup
+      yield* settle
+      yield* mine(200)
+      const { url } = yield* startPrunedProvider(l1, "an error", Number(yield* wait(() => chain.getBlockNumber({ cacheTime: 0 }))) - 100)
+      const without = (options) => Layer.build(followSettlements({ join: join(folder, "join.json"), l1: url, ...options }))
+      const eventsWith = (options) => Effect.map(without(options), (services) => Context.get(services, Settlements).events)
+      const node = yield* start(config(l1), proofSystem)
+      const [first] = yield* Stream.runCollect(Stream.take(node.get(Settlements).events(), 1))
+      const [ofNode, ofL1, ofNobody] = yield* Effect.forEach([
+        node.get(Settlements).events(first.cursor),
+        (yield* eventsWith({ account }))(first.cursor),
+        (yield* eventsWith({}))()
+      ], follow)
+      yield* settle
+      yield* mine(70)
+      yield* until("all have it as final", () => ofNode.length === 4 && ofL1.length === 4 && ofNobody.length === 2)
+      const finalIn = (events) => events.slice(2).map(Struct.omit(["cursor"]))
+      assert.deepStrictEqual(finalIn(ofL1), finalIn(ofNode))
+      assert.isTrue(ofL1[3].isProven)
+      assert.deepStrictEqual(textsOf(ofNobody), ["new Settlement 4", "final Settlement 4"])
+      assert.match((yield* Effect.flip(without({ account: "me" }))).message, /`account` must be an L1 address/)
+    }).pipe(Effect.scoped, Effect.provideService(L1PollInterval, "200 millis")))
+
   for (const answer of prunedAnswers) {
     it.effect(`fails with HistoryGone if the provider answers for the cursor's logs with ${answer}`, () =>
       Effect.gen(function*() {
@@ -154,14 +179,17 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
         yield* settle
         yield* mine(80)
         yield* until("the second update is final", () => seen.length === 8)
+        yield* settle
+        yield* mine(140)
+        yield* until("the third update is final", () => seen.length === 12)
         yield* node.stop
-        const provider = yield* startPrunedProvider(l1, answer, seen[0].l1Block + 50)
+        const provider = yield* startPrunedProvider(l1, answer, seen[4].l1Block + 1)
         const { events } = (yield* start(config(provider.url), proofSystem)).get(Settlements)
         assert.instanceOf(yield* Effect.flip(Stream.runDrain(events(seen[3].cursor))), HistoryGone)
         const ofLongerChain = JSON.stringify({ ...JSON.parse(seen[7].cursor), from: 100_000 })
         assert.instanceOf(yield* Effect.flip(Stream.runDrain(events(ofLongerChain))), CursorRefused)
-        const rest = yield* Stream.runCollect(Stream.take(events(seen[6].cursor), 1))
-        assert.deepStrictEqual(textsOf(rest), textsOf(seen.slice(7)))
+        const rest = yield* Stream.runCollect(Stream.take(events(seen[10].cursor), 1))
+        assert.deepStrictEqual(textsOf(rest), textsOf(seen.slice(11)))
       }).pipe(Effect.scoped))
   }
 })

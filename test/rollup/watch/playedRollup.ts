@@ -50,13 +50,16 @@ export const playedRollup = Effect.gen(function*() {
     update,
     vault,
     register: (account) => send({ address: join.provers, abi: proverRegistryAbi }, "register", [], { account, value: join.rollup.parameters.bond }),
-    checkpoint: async (blocks) => {
+    /** Returns the fees of its blocks. */
+    checkpoint: async (blocks, { isPaid = true } = {}) => {
       const number = live.at(-1).number + blocks
       const totals = { totalProverGas: BigInt(number) * blockGas, totalProverFees: BigInt(number) * blockGas * price }
       const next = new Checkpoint({ parent: live.at(-1).id, number, blockHash: hashOf(number), stateRoot: genesis.stateRoot, ...totals })
-      await send(vault, "fund", [], { value: BigInt(blocks) * blockGas * price })
+      const fees = BigInt(blocks) * blockGas * price
+      if (isPaid) await send(vault, "fund", [], { value: fees })
       await send(registry, "register", [encodeCheckpoint(next), ...await certify("checkpointDigest", [next.id])])
       live.push(next)
+      return fees
     },
     /** Settles all that waits. The provers take the blocks in rotation, and the first one submits. */
     settle: async (by) => {

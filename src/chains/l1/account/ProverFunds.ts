@@ -2,10 +2,10 @@
  * A prover's money on L1: its ether, its bond (ST-6) and its credit (RW-5).
  */
 import { Array, Effect } from "effect"
-import { encodeFunctionData, getAbiItem, type PublicClient } from "viem"
+import { encodeFunctionData, getAbiItem, isAddressEqual, type PublicClient } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
 import { rewardVaultAbi } from "../contracts/abi.ts"
-import { type LogRange, newestLogs } from "../NewestLogs.ts"
+import { hasAny, type LogRange, newestLogs } from "../logs/Pages.ts"
 import { onL1Step } from "./AccountSteps.ts"
 import { type PaidContracts, payerOf, type RollupContracts } from "./Registration.ts"
 import { l1Reader, readL1, withL1Client } from "../L1Client.ts"
@@ -104,7 +104,8 @@ export const readFunds = (contracts: RollupContracts, account: Address, payer: A
 const mostOffers = 5
 
 /**
- * Draws a prover's credit. Any account can pay for it. Returns what L1 paid out and to which account, or undefined if there is no credit.
+ * Draws a prover's credit. Any account can pay for it. Returns what L1 paid out, to which account, and what this
+ * account paid for the gas. Returns undefined if there is no credit.
  *
  * The credit may grow meanwhile, and a node may draw it at the same time. So the amount is that of L1's events.
  */
@@ -119,16 +120,22 @@ export const claimCredit = Effect.fnUntraced(function*(contracts: PaidContracts,
     return client.getLogs({ ...range, address: vault, event, args: { account: prover }, strict: true })
   }
   const first = yield* onL1Step(step, () => client.getBlockNumber())
-  const claimedUpTo = async (to: bigint): Promise<bigint> =>
-    (await newestLogs(claimsIn, { from: first + 1n, to })).reduce((sum, { args: { amount } }) => sum + amount, 0n)
-  const isDrawn = async (at: bigint): Promise<boolean> => await readOne(client, at, creditOf(prover)) === 0n || await claimedUpTo(at) > 0n
+  const claimsUpTo = (to: bigint) => newestLogs(claimsIn, { from: Number(first) + 1, to: Number(to) })
+  const isDrawn = async (at: bigint): Promise<boolean> => await readOne(client, at, creditOf(prover)) === 0n || hasAny(await claimsUpTo(at))
   const { block } = yield* sendFrom(payerOf(contracts), {
     step,
     nonces: mostOffers,
     missing: (at) => onL1Step(step, async () => await isDrawn(at) ? undefined : call)
   })
   return yield* onL1Step(step, async () => {
-    const claimed = await claimedUpTo(block)
-    return claimed === 0n ? undefined : { claimed, receiver: await readOne(client, block, payeeOf(prover)) }
+    const claims = await claimsUpTo(block)
+    if (claims.length === 0) return undefined
+    const receipts = await Promise.all(claims.map(({ transactionHash: hash }) => client.getTransactionReceipt({ hash })))
+    const own = receipts.filter(({ from }) => isAddressEqual(from, contracts.account.address))
+    return {
+      claimed: claims.reduce((sum, { args }) => sum + args.amount, 0n),
+      receiver: await readOne(client, block, payeeOf(prover)),
+      gasCost: own.reduce((sum, { effectiveGasPrice, gasUsed }) => sum + gasUsed * effectiveGasPrice, 0n)
+    }
   })
 })

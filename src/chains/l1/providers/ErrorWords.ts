@@ -89,13 +89,11 @@ export const pruned = anyOf(
   "BlockOutOfRange"
 )
 
-export const tooLarge = anyOf(
-  "range",
-  "too (many|large|big|wide)",
-  "more than",
-  "response size",
-  "max(imum)? .*(results|logs)"
-)
+export const aboutRange = anyOf("range", "too wide")
+
+export const tooMuch = anyOf("too (many|large|big)", "more than", "response size", "max(imum)? .*(results|logs)")
+
+export const tooLarge: Words = { test: (reason) => [aboutRange, tooMuch].some(({ test }) => test(reason)) }
 
 /** What clients find wrong with a transaction, or with its place in their mempool. */
 const unacceptable = anyOf(

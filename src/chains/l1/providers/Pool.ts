@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { type Expectations, latestBlock, Upstream } from "./Upstream.ts"
 import { type Ask, HistoryMissing, type L1Refuses, type Provider, ProvidersFail, type RpcRequest } from "./Provider.ts"
-import { type Answer, failure, type FailureCause, isEmpty, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
+import { type Answer, failure, type FailureCause, isEmpty, isPassing, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
 import { Survey } from "./Survey.ts"
 
 /** A provider and its reply. */
@@ -120,6 +120,15 @@ export class Pool {
       return yield* resultOf((yield* this.firstAnswer(request, available)).reply)
     })
 
+  /** Reads from the given provider, and from no other. Its health stays as it is. */
+  readonly only = (upstream: Upstream): Ask => (request) =>
+    Effect.flatMap(upstream.send(request), (reply): ReturnType<Ask> => {
+      if (reply._tag !== "Failure") return resultOf(reply)
+      const failures = [{ provider: upstream.name, reason: reply.reason }]
+      if (reply.cause === "history") return Effect.fail(new HistoryMissing({ failures }))
+      return Effect.fail(new ProvidersFail({ failures, tooLarge: reply.cause === "size", mayPass: isPassing(reply) }))
+    })
+
   /** Sends a transaction to all providers, so that none can withhold it. Succeeds if one accepts it. */
   readonly broadcast: Ask = (request) =>
     Effect.gen({ self: this }, function*() {
@@ -147,15 +156,16 @@ export class Pool {
     return Effect.flatMap(uptime, (now): Effect.Effect<never, ProvidersFail | HistoryMissing> => {
       const all = this.upstreams.map((upstream) => {
         const reply = heard.find((each) => each.upstream === upstream)?.reply
-        const { cause, reason } = (reply?._tag === "Failure" ? reply : upstream.outage) ?? failure("no answer")
-        return { provider: upstream.name, reason, cause, isGone: upstream.health.failingFor(now) >= outageGrace }
+        const failed = (reply?._tag === "Failure" ? reply : upstream.outage) ?? failure("no answer")
+        return { ...failed, provider: upstream.name, isGone: upstream.health.failingFor(now) >= outageGrace }
       })
       const failures = all.map(({ provider, reason }) => ({ provider, reason }))
       // A provider that has only just failed may still have what the others lack.
       const working = all.filter(({ cause, isGone }) => !isGone || cause !== "fault")
       const allSay = (what: FailureCause): boolean => working.length > 0 && working.every(({ cause }) => cause === what)
       if (allSay("history")) return Effect.fail(new HistoryMissing({ failures }))
-      return Effect.fail(new ProvidersFail({ failures, tooLarge: allSay("size") }))
+      const mayPass = working.some(isPassing) && working.every(({ cause }) => cause !== "size")
+      return Effect.fail(new ProvidersFail({ failures, tooLarge: allSay("size"), mayPass }))
     })
   }
 }

@@ -50,7 +50,9 @@ const Failures = Schema.Array(Schema.Struct({ provider: Schema.String, reason: S
 export class ProvidersFail extends Schema.TaggedError<ProvidersFail>()("ProvidersFail", {
   failures: Failures,
   /** Whether every working provider has refused the request for its size. */
-  tooLarge: Schema.optional(Schema.Boolean)
+  tooLarge: Schema.optional(Schema.Boolean),
+  /** Whether a provider lags or limits its rate, and none has refused the request for its size. */
+  mayPass: Schema.optional(Schema.Boolean)
 }) {
   override get message() {
     return this.failures.map(({ provider, reason }) => `the L1 provider ${provider} fails: ${reason}`).join("; ")

@@ -5,7 +5,7 @@ import { Effect, Schema, SchemaIssue } from "effect"
 import { BaseError, createPublicClient, defineChain, type PublicClient, type Transport } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
 import { L1Unavailable, type ProofSystems } from "../L1.ts"
-import { isTooLarge, lacksHistory, reasonOf } from "../Providers.ts"
+import { isTooLarge, lacksHistory, mayPass, reasonOf } from "../Providers.ts"
 
 /** The rollup's contracts. */
 export interface Contracts {
@@ -27,11 +27,15 @@ export interface Clients {
   readonly follower: PublicClient
   /** Compares balances, nonces, receipts and calls as of a numbered block. Asks one provider for the rest. */
   readonly reader: PublicClient
+  /** Each provider alone, if there are several. */
+  readonly each: ReadonlyArray<PublicClient>
 }
 
 export const makeClients = (
   chainId: number,
-  transports: Readonly<Record<"any" | "all" | "poll" | "byRequest", Transport>>
+  transports: Readonly<Record<"any" | "all" | "poll" | "byRequest", Transport>> & {
+    readonly each?: ReadonlyArray<Transport>
+  }
 ): Clients => {
   const chain = defineChain({
     id: chainId,
@@ -43,8 +47,14 @@ export const makeClients = (
     // By default, viem fetches any URL that a contract names in its revert (EIP-3668), and checks call strangers' code.
     return createPublicClient({ chain, transport, cacheTime: 0, ccipRead: false }) as PublicClient
   }
-  const { all, any, byRequest, poll } = transports
-  return { client: clientOf(any), crossChecked: clientOf(all), follower: clientOf(poll), reader: clientOf(byRequest) }
+  const { all, any, byRequest, each = [], poll } = transports
+  return {
+    client: clientOf(any),
+    crossChecked: clientOf(all),
+    follower: clientOf(poll),
+    reader: clientOf(byRequest),
+    each: each.map(clientOf)
+  }
 }
 
 const shortReason = (error: unknown): string => {
@@ -61,7 +71,7 @@ export class LogsUnusable extends Error {}
 /** Converts what viem throws to the port's error. */
 export const unavailable = (operation: string) => (error: unknown): L1Unavailable => {
   if (error instanceof LogsUnusable) return new L1Unavailable({ operation, reason: error.message, logsUnusable: true })
-  const causes = { historyMissing: lacksHistory(error), tooLarge: isTooLarge(error) }
+  const causes = { historyMissing: lacksHistory(error), tooLarge: isTooLarge(error), mayPass: mayPass(error) }
   return new L1Unavailable({ operation, reason: shortReason(error), ...causes })
 }
 

@@ -54,6 +54,14 @@ export interface FactsQuestion {
   readonly provers: number | undefined
 }
 
+/** Asks for none of the values that cost more. */
+export const onlyStoredValues: FactsQuestion = {
+  head: undefined,
+  withEther: false,
+  withValidatorKeys: false,
+  provers: undefined
+}
+
 export interface Findings {
   /** Differences that show the logs to be wrong, as sentences. */
   readonly contradictions: ReadonlyArray<string>

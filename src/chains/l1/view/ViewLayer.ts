@@ -4,7 +4,7 @@
 import { Layer } from "effect"
 import type { LocalAccount } from "viem"
 import { toAccount } from "viem/accounts"
-import { zeroAddress } from "../../../domain/Hash.ts"
+import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import type { RollupContracts } from "../account/Registration.ts"
 import type { L1 } from "../L1.ts"
 import { watchedL1 } from "../L1Watch.ts"
@@ -15,17 +15,13 @@ import * as ViemL1 from "../ViemL1.ts"
 
 const refuseToSign = (): Promise<never> => Promise.reject(new Error("this program only reads L1, and has no key"))
 
-const keylessAccount = toAccount({
-  address: zeroAddress,
-  signMessage: refuseToSign,
-  signTransaction: refuseToSign,
-  signTypedData: refuseToSign
-})
+export const keylessAccount = (address: Address): LocalAccount =>
+  toAccount({ address, signMessage: refuseToSign, signTransaction: refuseToSign, signTypedData: refuseToSign })
 
 /** L1, as an account sees it, or a program without a key. Uses the context's `Alarms`, if any. */
 export const layerL1 = (
   { deployment: { block, ...contracts }, url }: RollupContracts,
-  account: LocalAccount = keylessAccount
+  account: LocalAccount = keylessAccount(zeroAddress)
 ): Layer.Layer<L1 | L1Client> =>
   watchedL1.pipe(
     Layer.provideMerge(ViemL1.layer),

@@ -1,17 +1,40 @@
 /**
- * Enters the account's credits into the book of its profit, and reads the gas that the outbox has entered there.
+ * Enters the account's credits and the gas of its commands into the book of its profit, and reads the gas that the outbox
+ * has entered there.
  */
-import { Effect, Stream } from "effect"
+import { Duration, Effect, Option, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { exactSince } from "../../../chains/l1/RollupState.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
-import type { Profit, Totals } from "../../../domain/outbox/Profit.ts"
+import { type Profit, type Totals, unknownNonces } from "../../../domain/outbox/Profit.ts"
+import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { Store } from "../../store/Store.ts"
 import { Outbox } from "../outbox/Outbox.ts"
 
 /** The outbox's loop may run on another host, whose payments wake no one here. */
-const longestPause = "5 minutes"
+const longestPause = Duration.minutes(5)
+
+/** Each takes about ten requests, and a provider that is no archive shows only those of the last minutes. */
+const mostCommands = 16
+
+/** Finds the account's transactions that the node has not sent, by their nonces. */
+const countCommands = Effect.gen(function*() {
+  const l1 = yield* L1
+  const store = yield* Store
+  const used = yield* l1.nextNonce
+  // The outbox enters its pending transaction itself, once that is confirmed.
+  const before = Math.min(used, Option.getOrUndefined(yield* store.inFlight)?.nonce ?? Infinity)
+  const book = yield* store.profitBook
+  if (book === undefined || book.checkedNonce === before) return
+  const paid = new Map<number, bigint>()
+  for (const nonce of unknownNonces(book, before).slice(-mostCommands)) {
+    const hash = Option.getOrUndefined(yield* l1.useOf(nonce))?.hash
+    const receipt = hash && Option.getOrUndefined(yield* l1.receipt(hash))
+    if (receipt !== undefined) paid.set(nonce, receipt.cost)
+  }
+  yield* store.countCommands({ before, paid })
+})
 
 export const watchProfit = Effect.fnUntraced(function*(
   show: (profit: Profit) => Effect.Effect<void>
@@ -24,7 +47,17 @@ export const watchProfit = Effect.fnUntraced(function*(
   }
   const credits = Stream.changes(Stream.map(view.changes, totalsOf))
   const payments = Stream.changesWith(outbox.changes, (before, now) => before.lastEnded === now.lastEnded)
-  const count = view.present.pipe(Effect.map(totalsOf), Effect.flatMap(store.countCredits), Effect.flatMap(show))
+  let looked = { at: Number.NEGATIVE_INFINITY, claimed: 0n }
+  const count = Effect.gen(function*() {
+    const totals = totalsOf(yield* view.present)
+    yield* show(yield* store.countCredits(totals))
+    const now = yield* uptime
+    // Providers count requests. A payout may be that of a command, whose gas should show at once.
+    if (totals.claimed === looked.claimed && now - looked.at < Duration.toMillis(longestPause)) return
+    looked = { at: now, claimed: totals.claimed }
+    yield* Effect.ignore(countCommands)
+    yield* show(yield* store.countCredits(totals))
+  })
   const wakeup = new Wakeup()
   const loops = [wakeup.follow(credits), wakeup.follow(payments), wakeup.loop(Effect.as(count, longestPause))]
   yield* Effect.all(loops, { concurrency: "unbounded" })

@@ -100,10 +100,10 @@ for (const answer of prunedAnswers) {
 
         const month = yield* run("rewards")
         assert.deepStrictEqual([month.code, month.stdout], [2, ""])
-        assert.match(month.stderr, /lacks old logs: it is known to have those from block \d+ on .* --days 2$/m)
-        const recent = yield* run("rewards", "--days", "2")
-        assert.match(recent.stdout, /credited nothing in the last 2 days/, recent.stderr)
-        assert.match((yield* run("rewards", "--l1-url", l1)).stdout, /credited nothing in the last 30 days/)
+        assert.match(month.stderr, answer === "an error" ? /lacks old logs: it has those from block \d+ on .* --from [\d-]{10}$/m : /lacks old logs/)
+        const recent = yield* run("rewards", "--days", "1")
+        assert.match(recent.stdout, /credited nothing from /, recent.stderr)
+        assert.match((yield* run("rewards", "--l1-url", l1)).stdout, /credited nothing from /)
         assert.match((yield* run("doctor")).stdout, /✓ the logs on L1: the L1 provider lacks old logs/)
         assert.match((yield* run("doctor", "--l1-url", l1)).stdout, /✓ the logs on L1$/m)
 

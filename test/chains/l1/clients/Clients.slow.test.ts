@@ -2,7 +2,7 @@
 /** Each profile as the only provider: `doctor` passes it, and a batch settles. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { readCredits } from "../../../../src/chains/l1/account/History.ts"
+import { readCredits } from "../books/credits.ts"
 import { makeEarningsSources } from "../../../../src/chains/l1/EarningsSources.ts"
 import { commandClient } from "../../../../src/chains/l1/L1Client.ts"
 import { readRecentGas } from "../../../../src/chains/l1/RecentGas.ts"

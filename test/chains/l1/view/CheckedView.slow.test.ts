@@ -2,7 +2,7 @@
 import { assert, describe } from "@effect/vitest"
 import { Clock, Context, Effect, Layer, Option, Stream, Struct } from "effect"
 import { numberToHex } from "viem/utils"
-import { scarceKinds } from "../../../../src/chains/l1/CrowdedBlocks.ts"
+import { scarceKinds } from "../../../../src/chains/l1/logs/Crowds.ts"
 import { L1, mapRequests } from "../../../../src/chains/l1/L1.ts"
 import { connect } from "../../../../src/chains/l1/providers/Connection.ts"
 import { blocksOf } from "../../../../src/chains/l1/providers/Replies.ts"

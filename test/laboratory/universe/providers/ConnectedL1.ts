@@ -5,7 +5,7 @@
  */
 import { Effect, Option } from "effect"
 import { numberToHex } from "viem/utils"
-import { passingCrowds } from "../../../../src/chains/l1/CrowdedBlocks.ts"
+import { aloneOrAll, passingCrowds } from "../../../../src/chains/l1/logs/Crowds.ts"
 import { toHex32 } from "../../../../src/domain/Hash.ts"
 import { CallRefused, type L1, type L1Block, L1Unavailable, mapRequests, TransactionRefused } from "../../../../src/chains/l1/L1.ts"
 import type { Connection } from "../../../../src/chains/l1/providers/Connection.ts"
@@ -27,8 +27,8 @@ const toProviderError = (error: unknown): ProviderError =>
     ? new ProviderError({ reason: "execution reverted", code: 3, data: error.error })
     : new ProviderError({ reason: (error as TransactionRefused | L1Unavailable).reason, code: -32_000 })
 
-const unavailable = (operation: string, { _tag, message, tooLarge }: L1Refuses | Unanswered): L1Unavailable =>
-  new L1Unavailable({ operation, reason: message, historyMissing: _tag === "HistoryMissing", tooLarge })
+const unavailable = (operation: string, { _tag, mayPass, message, tooLarge }: L1Refuses | Unanswered): L1Unavailable =>
+  new L1Unavailable({ operation, reason: message, historyMissing: _tag === "HistoryMissing", tooLarge, mayPass })
 
 const request = <A>(ask: Ask, method: string, ...params: ReadonlyArray<unknown>): Effect.Effect<A, L1Unavailable> =>
   Effect.mapError(
@@ -126,6 +126,7 @@ const sending = (model: Port, { all, any }: Connection) => {
 export const connectedL1 = (model: Port, connection: Connection): Port => {
   const { all, any } = connection
   const words = new Words()
+  const events = passingCrowds(reading(connection))
   const allOrOne: Ask = (asked) => Effect.catchTag(all(asked), "SecondProviderMissing", () => any(asked))
   /** Like `viem/StateUpdate.ts`, it asks once for each state update's rules and parameters. */
   const known = new WeakSet<object>()
@@ -139,7 +140,8 @@ export const connectedL1 = (model: Port, connection: Connection): Port => {
     deployedRules: once(model.deployedRules!),
     deployedParameters: (...which) => once(model.deployedParameters!(...which)),
     ...reading(connection),
-    events: passingCrowds(reading(connection)),
+    events,
+    eventsOfEach: connection.each.map((one) => aloneOrAll(reading({ any: one }).events, events)),
     ...sending(model, connection),
     stateAt: (block) => words.call(all, model.stateAt!(block), numberToHex(block.number)),
     recordsAt: (block, ids) => words.call(all, model.recordsAt!(block, ids), numberToHex(block.number)),

@@ -138,6 +138,7 @@ export const EarningsPanel = () => {
         <dt>Claiming</dt>
         <dd>
           <Prose text={now.claiming} />
+          {BigInt(now.claimable) > 0n && <Prose text=" (`lignum claim` claims it now, whatever the gas costs)" />}
         </dd>
         <dt>Earned in all</dt>
         <dd>

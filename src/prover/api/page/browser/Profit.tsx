@@ -19,7 +19,9 @@ const purposes: Readonly<Record<Purpose, string>> = {
   claims: "Gas: claims",
   cancelled: "Gas: cancellations",
   reverted: "Gas: reverted transactions",
-  other: "Gas: other transactions"
+  bookings: "Gas: bookings of runs",
+  commands: "Gas: commands and wallets",
+  other: "Gas: price votes and other calls"
 }
 
 const sum = (amounts: ReadonlyArray<bigint>): bigint => amounts.reduce((total, each) => total + each, 0n)

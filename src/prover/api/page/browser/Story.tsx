@@ -2,7 +2,7 @@
  * The story of a block in words: who proved it, when, what it paid, and in which update.
  */
 import { ether } from "../../../../domain/AmountText.ts"
-import { type State, unit } from "./Connection.ts"
+import { earnings, type State, unit } from "./Connection.ts"
 import { clockTime, whole } from "../../../../platform/monitor/browser/Format.ts"
 import { Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { type Block, blockOf, type Scene, type Tree, treesOver, updateOf } from "./Scene.ts"
@@ -51,10 +51,16 @@ interface StoryProps {
   readonly tree: Tree | undefined
 }
 
+const payText = (fees: bigint): string => {
+  const minPot = BigInt(earnings.value?.minPot ?? 0)
+  if (fees >= minPot) return `${ether(fees)} in fees`
+  return `${ether(fees, minPot)} in fees, which the settlement fund tops up to ${ether(minPot)} while it lasts`
+}
+
 const Facts = ({ block: { at, fees, proverGas } }: { readonly block: Block }) => (
   <>
     <dt>Produced</dt>
-    <dd>at {clockTime(at)}, with {whole(proverGas)} prover gas and {ether(BigInt(fees))} for its provers</dd>
+    <dd>at {clockTime(at)}, with {whole(proverGas)} prover gas and {payText(BigInt(fees))}</dd>
   </>
 )
 

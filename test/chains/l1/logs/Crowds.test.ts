@@ -1,20 +1,22 @@
 /** The product's pool and reader, behind a STAND-IN that generates the logs of blocks with 200 million gas. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
+import { Effect, Fiber, Option } from "effect"
 import { TestClock } from "effect/testing"
 import { pad, toHex } from "viem"
-import { makeEarningsSources } from "../../../src/chains/l1/EarningsSources.ts"
-import { readEvents } from "../../../src/chains/l1/EventReader.ts"
-import { lastingClient } from "../../../src/chains/l1/L1Client.ts"
-import { ProviderOf } from "../../../src/chains/l1/providers/HttpProvider.ts"
-import { ProviderError } from "../../../src/chains/l1/providers/Provider.ts"
-import { foldedKinds } from "../../../src/chains/l1/RollupState.ts"
-import { makeReading, paymentsBy } from "../../../src/chains/l1/viem/Reading.ts"
-import { zeroAddress } from "../../../src/domain/Hash.ts"
-import { OldCheckpoints } from "../../../src/rollup/validator/OldCheckpoints.ts"
-import { withDeposits } from "../../../src/rollup/watch/Deposits.ts"
-import { advanceWindow, emptyWindow } from "../../../src/rollup/watch/EventWindow.ts"
-import { generatedLogs, logOf } from "./crowds.ts"
+import { makeEarningsSources } from "../../../../src/chains/l1/EarningsSources.ts"
+import { readEvents } from "../../../../src/chains/l1/logs/Pages.ts"
+import { L1 } from "../../../../src/chains/l1/L1.ts"
+import { lastingClient } from "../../../../src/chains/l1/L1Client.ts"
+import { ProviderOf } from "../../../../src/chains/l1/providers/HttpProvider.ts"
+import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
+import { foldedKinds } from "../../../../src/chains/l1/RollupState.ts"
+import { makeReading, paymentsBy } from "../../../../src/chains/l1/viem/Reading.ts"
+import { followL1, L1PollInterval } from "../../../../src/chains/l1/view/Follower.ts"
+import { zeroAddress } from "../../../../src/domain/Hash.ts"
+import { OldCheckpoints } from "../../../../src/rollup/validator/OldCheckpoints.ts"
+import { withDeposits } from "../../../../src/rollup/watch/Deposits.ts"
+import { advanceWindow, emptyWindow } from "../../../../src/rollup/watch/EventWindow.ts"
+import { generatedLogs, logOf } from "../crowds.ts"
 
 const [contract, foreign, payer] = ["11", "22", "33"].map((byte) => `0x${byte.repeat(20)}`)
 const head = 140
@@ -119,6 +121,25 @@ describe("a block with too many of the logs that a view needs", () => {
       assert.deepStrictEqual(yield* Effect.all([read, read, read, read]), ["refused", "refused", "refused", skipped])
     }))
 
+  it.effect.each(["invalid block range params", "header not found", "daily request count exceeded"])(
+    "is never assumed because a provider says: %s",
+    (reason) =>
+      Effect.gen(function*() {
+        const refusal = new ProviderError({ reason, code: -32_000 })
+        const { events } = yield* portBehind(generatedLogs([copies(2, "Credited", head)], { refusal, mostLogs: 1 }))
+        const read = Effect.isFailure(events(head, head, foldedKinds))
+        assert.notInclude(yield* finished(Effect.all(Array(8).fill(read))), false)
+      })
+  )
+
+  it.effect("is not assumed if its neighbours fail, too", () =>
+    Effect.gen(function*() {
+      const refusal = new ProviderError({ reason: "internal error", code: -32_603 })
+      const everywhere = Array.from({ length: head + 1 }, (_, block) => copies(2, "Credited", block))
+      const { events } = yield* portBehind(generatedLogs(everywhere, { refusal, mostLogs: 1 }))
+      assert.notInclude(yield* Effect.all(Array(8).fill(Effect.isFailure(events(100, 100, foldedKinds)))), false)
+    }))
+
   it.effect("is not passed if the provider refuses its scarce logs, too", () =>
     Effect.gen(function*() {
       const { events } = yield* portBehind(generatedLogs([...debts, ...once], { mostLogs: 3 }))
@@ -170,4 +191,30 @@ it.effect("providers with different limits confirm the same earnings around a bl
     )
     const earned = yield* Effect.forEach(sources, (source) => source.earned({ from: 96, to: 127 }))
     assert.deepStrictEqual(earned.map(({ amount }) => amount), [21n, 21n])
+  }))
+
+it.effect("a view reads a skipped block again when it is final, and drops the state that has stood in for it", () =>
+  Effect.gen(function*() {
+    const blockAt = (number) => ({ number, hash: `${number}`, parentHash: `${number - 1}`, timestamp: 0n })
+    const eventAt = (_tag, block) => ({ _tag, at: { block, blockHash: `${block}` } })
+    let newest = 10
+    let state
+    const l1 = {
+      deployedAt: 1,
+      latest: Effect.sync(() => blockAt(newest)),
+      block: (number) => Effect.succeed(Option.some(blockAt(number))),
+      events: (from, to) => Effect.succeed(from <= 10 && to >= 10 ? [eventAt(newest > 10 ? "Credited" : "LogsSkipped", 10)] : [])
+    }
+    const following = followL1({
+      initial: [],
+      step: (tags, { _tag }) => [...tags, _tag],
+      complete: (tags, { number }) => Effect.succeed(tags.at(-1) === "LogsSkipped" ? [eventAt("StateRead", number)] : []),
+      publish: (tags) => Effect.sync(() => state = tags)
+    })
+    yield* following.pipe(Effect.provideService(L1, l1), Effect.provideService(L1PollInterval, "1 second"), Effect.forkChild)
+    yield* TestClock.adjust("2 seconds")
+    assert.deepStrictEqual(state, ["LogsSkipped", "StateRead"])
+    newest = 140
+    yield* TestClock.adjust("2 seconds")
+    assert.deepStrictEqual(state, ["Credited"])
   }))

@@ -1,6 +1,6 @@
 /** Events are read in ranges, and at a pace, that the provider accepts, with few more requests than the least possible. */
 import { assert, describe, it } from "@effect/vitest"
-import { type Provider, readThrough } from "../../../bench/growth/provider.ts"
+import { type Provider, readThrough } from "../../../../bench/growth/provider.ts"
 
 const l1Blocks = 200_000
 const any = { mostLogs: 10_000, mostBlocks: 100_000 }

@@ -1,0 +1,100 @@
+/**
+ * Reads a prover's events of a period, page by page, with its credits proven (`logs/ProvenPages.ts`).
+ *
+ * Without an archive, the proof needs the whole time between two claims. So the reading begins at the last claim before
+ * the period, and goes on to the first claim after it, or to L1's newest block.
+ */
+import { Effect, Result, Stream } from "effect"
+import { pad, type PublicClient } from "viem"
+import type { Address } from "../../../domain/Hash.ts"
+import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import { topicsOf } from "../EventDecoder.ts"
+import type { L1Event } from "../Events.ts"
+import type { ReadEvents } from "../L1.ts"
+import { commandRetries, explainFailure, type History, type HistoryFailure, requireAllLogs } from "../logs/Commands.ts"
+import { aloneOrAll, passingRefusals } from "../logs/Crowds.ts"
+import type { LogFilter } from "../logs/Filters.ts"
+import { openingAtClaim } from "../logs/Openings.ts"
+import type { EventPage } from "../logs/Pages.ts"
+import { type Opening, type ProvenPage, provenPages, witnessesOf } from "../logs/ProvenPages.ts"
+import { afterEvents, type Tally, tallyOf } from "../logs/Tally.ts"
+import { blockAt, latestBlock } from "../viem/Reading.ts"
+import { depositsAt } from "./Holdings.ts"
+import { subject, withShorterPeriod } from "./Period.ts"
+
+/** A `LogsSkipped` among its events stands for a block with more of them than a provider returns. */
+export interface AccountPage extends EventPage<L1Event>, Pick<ProvenPage, "unproven"> {
+  /** The credit in the vault before and after the page, where the logs or the state tell it. */
+  readonly creditBefore: bigint | undefined
+  readonly creditAfter: bigint | undefined
+}
+
+/** The part of a page that is in a range. */
+const within = (page: ProvenPage, range: BlockRange, prover: Address): AccountPage => {
+  const from = Math.max(page.from, range.from)
+  const to = Math.min(page.to, range.to)
+  const creditBefore = (block: number): bigint | undefined => {
+    if (block > page.to) return tallyOf(page.after).credit
+    const earlier = page.events.filter(({ at }) => at.block < block)
+    return tallyOf(Result.getOrThrow(afterEvents(page.before, earlier, prover))).credit
+  }
+  return {
+    from,
+    to,
+    events: page.events.filter(({ at }) => from <= at.block && at.block <= to),
+    unproven: page.unproven.map((each) => ({ from: Math.max(each.from, from), to: Math.min(each.to, to) }))
+      .filter((each) => each.from <= each.to),
+    creditBefore: creditBefore(from),
+    creditAfter: creditBefore(to + 1)
+  }
+}
+
+/** @param others filters for further events of the prover, besides its credits, claims and paid debts */
+export const accountPages = (
+  history: History,
+  prover: Address,
+  period: BlockRange,
+  others: ReadonlyArray<LogFilter> = []
+): Stream.Stream<AccountPage, HistoryFailure> => {
+  const { client, deployment, filtered, latest, registry, sources } = history
+  const range = { from: Math.max(period.from, deployment.block), to: period.to }
+  if (range.from > range.to) return Stream.empty
+  const address = [deployment.vault]
+  const claims: LogFilter = { address, topics: [topicsOf(["Claimed"])[0]!, pad(prover)] }
+  const filters = [...topicsOf(["Credited", "DebtPaid"]).map((topic) => ({ address, topics: [topic, null, pad(prover)] })), claims, ...others]
+
+  // The scarce kinds are asked for only to see whether the providers have a block that they refuse.
+  const eventsIn = (source: PublicClient): ReadEvents => (from, to, kinds) =>
+    kinds === undefined ? filtered(source, filters, { from, to }) : registry.events(from, to, kinds)
+  const together = passingRefusals({ block: (number) => blockAt(client, number), events: eventsIn(client) })
+
+  const storedAt = (block: number): Effect.Effect<Tally> => Effect.map(depositsAt(history, prover, block), (deposits) => ({ credit: deposits?.vault }))
+
+  const opening = Effect.fnUntraced(function*(source: PublicClient): Effect.fn.Return<Opening> {
+    const tally = yield* storedAt(range.from - 1)
+    if (tally.credit !== undefined) return { from: range.from, tally }
+    const search = { block: range.from, latest: latest.number }
+    return yield* openingAtClaim(registry, (from, to) => filtered(source, [claims], { from, to }), search)
+  })
+
+  const pages = provenPages({
+    witnesses: witnessesOf(latestBlock(client), sources, (source) => {
+      return source === client ? together : aloneOrAll(eventsIn(source), together)
+    }),
+    provesSettlements: false,
+    account: prover,
+    opening,
+    to: latest.number,
+    storedAt,
+    retries: commandRetries
+  })
+  const deploymentIsShown = range.from === deployment.block ? requireAllLogs(history, subject) : Effect.void
+  return pages.pipe(
+    Stream.takeUntil(({ to }) => to >= range.to),
+    Stream.filter(({ to }) => to >= range.from),
+    Stream.map((page) => within(page, range, prover)),
+    Stream.catch((error) => Stream.fromEffect(explainFailure(history, range.from, subject)(error))),
+    (checked) => Stream.unwrap(Effect.as(deploymentIsShown, checked)),
+    Stream.mapError((error) => error._tag === "LogsMissing" ? withShorterPeriod(history)(error) : error)
+  )
+}

@@ -1,0 +1,101 @@
+/**
+ * Turns a prover's events into entries of its statement, with the gas of their transactions.
+ */
+import { Effect } from "effect"
+import { pad } from "viem"
+import type { Address } from "../../../domain/Hash.ts"
+import { nothing, type StatementEntry } from "../../../domain/Statement.ts"
+import { proverGetters, readAt, readEach, readOne, vaultGetters } from "../contracts/Getters.ts"
+import { topicsOf } from "../EventDecoder.ts"
+import type { Claimed, L1Event } from "../Events.ts"
+import type { History } from "../logs/Commands.ts"
+import { filtersFor, type LogFilter } from "../logs/Filters.ts"
+import { makeOffice } from "../Office.ts"
+import { ask } from "../viem/Clients.ts"
+import type { Gaps } from "./Gaps.ts"
+import { accountsOf, ifAnswered, type Owner } from "./Holdings.ts"
+import { countLacking, readPayments } from "./Receipts.ts"
+import { bondEntry, gasEntry } from "./Unlogged.ts"
+
+type Entries = ReadonlyArray<StatementEntry>
+
+const positionOf = ({ at }: L1Event) => ({ time: at.timestamp, l1Block: at.block, transaction: at.transaction })
+
+export const openLogged = Effect.fnUntraced(function*(history: History, owner: Owner, gaps: Gaps) {
+  const { client, deployment } = history
+  const { payer, prover } = owner
+  const accounts = accountsOf(owner)
+  const vault = vaultGetters(deployment)
+  const office = makeOffice(client, deployment, ask)
+  yield* office.present
+  const terms = yield* ifAnswered("the bond and the shares", () => {
+    return readAt(client, "latest", { bond: proverGetters(deployment).bond, debtShare: vault.debtShare })
+  })
+  if (terms === undefined) gaps.note("bonds and debts: the provider does not give the contracts' terms")
+  const { bond = 0n, debtShare = 0n } = terms ?? {}
+
+  const named = topicsOf(["ProverRegistered", "ProverLeft", "BondReturned", "RunBooked"])
+  const filters: ReadonlyArray<LogFilter> = [
+    ...filtersFor([deployment.provers, ...office.known], [named, pad(prover)]),
+    { address: [deployment.feeSignal], topics: [topicsOf(["Flagged"]), null, pad(payer)] },
+    // Only the vault's state says whose debt it is.
+    { address: [deployment.vault], topics: [topicsOf(["PotShort"])] }
+  ]
+
+  const withoutForeignDebts = Effect.fnUntraced(function*(events: ReadonlyArray<L1Event>) {
+    const blocks = events.flatMap((event) => event._tag === "PotShort" ? [event.block] : [])
+    if (blocks.length === 0) return events
+    const creditors = yield* ifAnswered("the vault's creditors", () => readEach(client, "latest", blocks.map(vault.creditorOf)))
+    if (creditors === undefined) gaps.note("some debts: the provider does not say whose they are")
+    const own = new Set(blocks.filter((_, index) => creditors?.[index]?.to === prover))
+    return events.filter((event) => event._tag !== "PotShort" || own.has(event.block))
+  })
+
+  const payeeOf = Effect.fnUntraced(function*({ at }: Claimed): Effect.fn.Return<Address> {
+    const readAtBlock = (block: number | "latest") => ifAnswered("the payee", () => readOne(client, block, vault.payeeOf(prover)))
+    return (yield* readAtBlock(at.block)) ?? (yield* readAtBlock("latest")) ?? prover
+  })
+
+  const entriesOf = (event: L1Event, payees: ReadonlyMap<L1Event, Address>): Entries => {
+    const position = positionOf(event)
+    const debt = (kind: string, block: number, fees: bigint): Entries => {
+      return [{ ...position, type: "debt", kind, block, change: { ...nothing, owed: fees * debtShare / 10_000n } }]
+    }
+    switch (event._tag) {
+      case "Credited":
+        return [{ ...position, type: "credit", kind: event.kind, block: event.block, change: { ...nothing, vault: event.amount } }]
+      case "PotShort":
+        return debt("recorded", event.block, event.proverFees - event.pot)
+      case "DebtPaid":
+        return debt("paid", event.block, -event.amount)
+      case "Claimed": {
+        const address = payees.get(event)!
+        const isOwn = accounts.includes(address)
+        const change = { ...nothing, vault: -event.amount, account: isOwn ? event.amount : 0n }
+        return [{ ...position, type: "payout", kind: isOwn ? "to the account" : "to another address", address, change }]
+      }
+      case "ProverRegistered":
+        return [bondEntry(position, bond)]
+      case "BondReturned":
+        return [bondEntry(position, -event.amount)]
+      default:
+        return []
+    }
+  }
+
+  const read = Effect.fnUntraced(function*(all: ReadonlyArray<L1Event>) {
+    const events = (yield* withoutForeignDebts(all)).filter(({ _tag }) => _tag !== "LogsSkipped")
+    const payees = new Map<L1Event, Address>()
+    for (const event of events) if (event._tag === "Claimed") payees.set(event, yield* payeeOf(event))
+    const transactions = Map.groupBy(events, ({ at }) => at.transaction)
+    const payments = yield* readPayments(history, transactions.keys())
+    const entries: Entries = [...transactions].flatMap(([hash, ofTransaction]) => {
+      const payment = payments.get(hash)
+      const gas = payment && accounts.includes(payment.sender) ? [gasEntry(positionOf(ofTransaction[0]!), payment)] : []
+      return gas.concat(ofTransaction.flatMap((event) => entriesOf(event, payees)))
+    })
+    return { entries, lackingReceipts: countLacking(payments) }
+  })
+
+  return { filters, read }
+})

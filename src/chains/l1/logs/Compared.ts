@@ -1,0 +1,35 @@
+/**
+ * Compares a page between providers, where no tally can prove it.
+ *
+ * The pool compares old logs too, but leaves out a provider that refuses the range. So each provider is read in its own
+ * ranges. A block on which they differ is then read from all at once, and their receipts decide (`LogReader.ts`).
+ */
+import { Effect, Option } from "effect"
+import type { L1Event } from "../Events.ts"
+import type { L1Unavailable } from "../L1.ts"
+import { type EventPage, eventsOf, type PageReader } from "./Pages.ts"
+
+type Page = EventPage<L1Event>
+
+/** A provider that fails cannot disagree, and is not waited for longer. */
+const patience = "15 seconds"
+
+const byBlock = (events: ReadonlyArray<L1Event>): Map<number, Array<L1Event>> => Map.groupBy(events, ({ at }) => at.block)
+
+const textOf = (events: ReadonlyArray<L1Event> = []): string => JSON.stringify(events, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
+
+export const compared = Effect.fnUntraced(function*(
+  page: Page,
+  together: PageReader<L1Event>,
+  alone: ReadonlyArray<PageReader<L1Event>>
+): Effect.fn.Return<Page, L1Unavailable> {
+  if (alone.length === 0) return page
+  const blocks = byBlock(page.events)
+  const readAlone = (read: PageReader<L1Event>) => Effect.option(Effect.timeout(eventsOf(read, page), patience))
+  const answers = (yield* Effect.forEach(alone, readAlone, { concurrency: "unbounded" })).flatMap(Option.toArray)
+  const disputed = answers.map(byBlock).flatMap((other) => {
+    return [...new Set([...blocks.keys(), ...other.keys()])].filter((block) => textOf(blocks.get(block)) !== textOf(other.get(block)))
+  })
+  for (const block of new Set(disputed)) blocks.set(block, [...(yield* together({ from: block, to: block })).events])
+  return { ...page, events: [...blocks].toSorted(([one], [other]) => one - other).flatMap(([, events]) => events) }
+})

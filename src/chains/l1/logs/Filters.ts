@@ -1,0 +1,59 @@
+/**
+ * The requests for the rollup's logs. The programs and the trials of a provider both take them from here.
+ */
+import { Array, Effect } from "effect"
+import { formatLog, type Hex, type Log, numberToHex, type PublicClient } from "viem"
+import type { Address } from "../../../domain/Hash.ts"
+import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import type { Deployment } from "../contracts/Deployment.ts"
+import { topicsOf } from "../EventDecoder.ts"
+import type { EventKind } from "../Events.ts"
+import type { L1Unavailable } from "../L1.ts"
+import { ask } from "../viem/Clients.ts"
+
+/** The topics are as in `eth_getLogs`: for each position, the values that match. */
+export interface LogFilter {
+  readonly address: Array<Address>
+  readonly topics: Array<Hex | Array<Hex> | null>
+}
+
+export type Emitters = Pick<Deployment, "feeSignal" | "provers" | "registry" | "vault">
+
+/** The contracts that emit events, without the state updates. */
+export const emittersOf = ({ feeSignal, provers, registry, vault }: Emitters): ReadonlyArray<Address> => {
+  return [registry, provers, vault, feeSignal]
+}
+
+/** Some providers limit the addresses of a filter. A new rollup has so many, and no upgrade must raise their need. */
+const mostAddresses = 5
+
+/** Splits a filter into requests with few enough addresses. */
+export const filtersFor = (contracts: ReadonlyArray<Address>, topics: LogFilter["topics"]): ReadonlyArray<LogFilter> =>
+  Array.chunksOf(contracts, mostAddresses).map((address) => ({ address, topics }))
+
+/** @param kinds default: all */
+export const filtersOfKinds = (
+  contracts: ReadonlyArray<Address>,
+  kinds: ReadonlyArray<EventKind> | undefined
+): ReadonlyArray<LogFilter> => filtersFor(contracts, [topicsOf(kinds)])
+
+export const withRange = (filter: LogFilter, { from, to }: BlockRange) => {
+  return { ...filter, fromBlock: numberToHex(from), toBlock: numberToHex(to) }
+}
+
+const inL1Order = (one: Log, other: Log): number => {
+  return Number(one.blockNumber! - other.blockNumber!) || one.logIndex! - other.logIndex!
+}
+
+/** The logs that match any of some filters, in L1's order. No log must match two. */
+export const readLogs = (
+  client: PublicClient,
+  filters: ReadonlyArray<LogFilter>,
+  range: BlockRange
+): Effect.Effect<ReadonlyArray<Log>, L1Unavailable> =>
+  Effect.forEach(filters, (filter) => {
+    return ask("eth_getLogs", () => client.request({ method: "eth_getLogs", params: [withRange(filter, range)] }))
+  }).pipe(Effect.map((answers) => {
+    const logs = answers.flat().map((log) => formatLog(log))
+    return answers.length > 1 ? logs.sort(inL1Order) : logs
+  }))

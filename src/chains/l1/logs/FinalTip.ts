@@ -1,0 +1,78 @@
+/**
+ * Finds a state update's tip as of an L1 block whose state the providers no longer keep.
+ *
+ * L1's finalized block is 64 to 95 blocks old, and a provider must keep only 64 states. So the tip is read from a newer
+ * state, and the settlements since that block are taken back. They must lead from the last older one to that tip.
+ */
+import { Effect, Stream } from "effect"
+import type { PublicClient } from "viem"
+import type { BlockRef } from "../../../domain/Block.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import { activeStateUpdate, readOne, stateUpdateGetters } from "../contracts/Getters.ts"
+import type { EventKind, L1Event } from "../Events.ts"
+import type { L1Unavailable, ReadEvents } from "../L1.ts"
+import { recentBlocks } from "../providers/Replies.ts"
+import { ask, type Clients } from "../viem/Clients.ts"
+import { filteredEvents, latestBlock } from "../viem/Reading.ts"
+import { filtersOfKinds } from "./Filters.ts"
+import { tipBefore } from "./Openings.ts"
+import { provenPages, witnessesOf } from "./ProvenPages.ts"
+
+export interface FormerTip {
+  readonly stateUpdate: Address
+  readonly tip: BlockRef
+  /** The L1 block whose state has confirmed it. */
+  readonly confirmedAt: number
+}
+
+interface Question {
+  readonly registry: Address
+  /** Default: the one that was in office. */
+  readonly stateUpdate: Address | undefined
+  readonly block: number
+}
+
+const wanted: ReadonlyArray<EventKind> = ["CheckpointRegistered", "SuccessorInstalled", "StateUpdated"]
+
+const isGenesis = (event: L1Event): boolean => {
+  return event._tag === "CheckpointRegistered" && BigInt(event.checkpoint.parent) === 0n
+}
+
+/** Undefined if the state update was not deployed or not in office yet. */
+export const formerTip = Effect.fnUntraced(function*(
+  { each, reader }: Clients,
+  { block, registry, stateUpdate: trusted }: Question
+): Effect.fn.Return<FormerTip | undefined, L1Unavailable> {
+  const confirmedAt = Math.max((yield* latestBlock(reader)).number - recentBlocks, block + 1)
+  if (!(yield* ask("eth_getCode", () => reader.getCode({ address: trusted ?? registry, blockNumber: BigInt(confirmedAt) })))) {
+    return undefined
+  }
+  const filtered = filteredEvents(reader)
+
+  const ofContract = Effect.fnUntraced(function*(
+    stateUpdate: Address
+  ): Effect.fn.Return<FormerTip | undefined, L1Unavailable> {
+    const tip = yield* ask("StateUpdate.tip", () => readOne(reader, confirmedAt, stateUpdateGetters(stateUpdate).tip))
+    const eventsIn = (source: PublicClient): ReadEvents => (from, to, kinds = wanted) =>
+      filtered(source, filtersOfKinds([registry, stateUpdate], kinds), { from, to })
+    const from = block + 1
+    const pages = yield* Stream.runCollect(provenPages({
+      witnesses: witnessesOf(latestBlock(reader), [reader, ...each], eventsIn),
+      provesSettlements: true,
+      account: undefined,
+      opening: (source) => Effect.map(tipBefore(eventsIn(source), 0, from), ({ tip }) => ({ from, tally: { tip } })),
+      to: confirmedAt,
+      storedAt: (number) => Effect.succeed(number === confirmedAt ? { tip } : {}),
+      retries: 2
+    }))
+    const since = pages.flatMap(({ events }) => events)
+    if (since.some(isGenesis)) return undefined
+    const installed = since.filter((event) => event._tag === "SuccessorInstalled")
+      .find(({ successor }) => successor === stateUpdate)
+    if (installed !== undefined) return trusted === undefined ? yield* ofContract(installed.predecessor) : undefined
+    return { stateUpdate, confirmedAt, tip: since.find((event) => event._tag === "StateUpdated")?.from ?? tip }
+  })
+
+  const inOffice = ask("CheckpointRegistry.stateUpdate", () => activeStateUpdate(reader, { registry }, confirmedAt))
+  return yield* ofContract(trusted ?? (yield* inOffice))
+})

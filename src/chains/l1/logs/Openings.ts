@@ -1,0 +1,54 @@
+/**
+ * Finds where a proof of completeness can begin, if no provider keeps the state before the first block of interest.
+ */
+import { Effect } from "effect"
+import type { L1Event } from "../Events.ts"
+import type { ReadEvents } from "../L1.ts"
+import { findGenesis, type LogSource } from "./Depth.ts"
+import { type AskEvents, hasAny, readNewest } from "./Pages.ts"
+import type { Opening } from "./ProvenPages.ts"
+import type { Tally } from "./Tally.ts"
+
+/** Beyond this, the first events stay unproven. It covers two days where the provider takes ranges of 2,000 blocks. */
+const mostRequests = 8
+
+const searchBefore = (ask: AskEvents<L1Event>, oldest: number, block: number) =>
+  Effect.map(readNewest(ask, { from: oldest, to: block - 1, mostRequests, isEnough: hasAny }), ({ events, from }) => {
+    return { newest: events.at(-1), isNone: events.length === 0 && from <= oldest }
+  })
+
+/** Where the last settlement before an L1 block has ended. If the provider hides it, the next one shows a gap. */
+export const tipBefore = Effect.fnUntraced(function*(events: ReadEvents, oldest: number, block: number) {
+  const { isNone, newest } = yield* searchBefore((from, to) => events(from, to, ["StateUpdated", "Resumed"]), oldest, block)
+  return { isNone, tip: newest?._tag === "StateUpdated" || newest?._tag === "Resumed" ? newest.to : undefined }
+})
+
+/** Empty unless the providers show the deployment's logs, and so all later ones. */
+const atDeployment = (source: LogSource, latest: number): Effect.Effect<Tally> =>
+  Effect.map(Effect.orElseSucceed(findGenesis(source, latest), () => undefined), (genesis) => {
+    const checkpoint = genesis?.event.checkpoint
+    return checkpoint ? { tip: { number: checkpoint.number, hash: checkpoint.blockHash }, credit: 0n } : {}
+  })
+
+interface Search {
+  /** The first L1 block of interest. */
+  readonly block: number
+  readonly latest: number
+}
+
+/** The same tip, or else the tally at the deployment if nothing was settled before. */
+export const tallyBefore = (source: LogSource, { block, latest }: Search): Effect.Effect<Tally> =>
+  Effect.flatMap(tipBefore(source.events, source.deployedAt, block), ({ isNone, tip }) => {
+    return isNone ? atDeployment(source, latest) : Effect.succeed({ tip })
+  })
+
+/** Begins at an account's last claim before an L1 block, after which it had no credit, or else at the deployment. */
+export const openingAtClaim = Effect.fnUntraced(function*(
+  source: LogSource,
+  claims: AskEvents<L1Event>,
+  { block, latest }: Search
+): Effect.fn.Return<Opening> {
+  const { isNone, newest } = yield* searchBefore(claims, source.deployedAt, block)
+  const { credit } = isNone ? yield* atDeployment(source, latest) : { credit: undefined }
+  return credit === undefined ? { from: newest?.at.block ?? block, tally: {} } : { from: source.deployedAt, tally: { credit } }
+})

@@ -1,0 +1,62 @@
+/**
+ * Prints books as CSV or JSON while they are read, so that no period is held in memory.
+ */
+import { Effect } from "effect"
+import { inUnit } from "../../domain/Ether.ts"
+import { toJson } from "../support/output.ts"
+
+/** Waits until a slow reader, such as a pipe, has taken the text. */
+const write = (text: string): Effect.Effect<void> =>
+  Effect.callback((resume) => {
+    if (text === "" || process.stdout.write(text)) return resume(Effect.void)
+    process.stdout.once("drain", () => resume(Effect.void))
+  })
+
+/** A cell of a number, a time, a hash or lignum's own words. */
+export type Cell = string | number | bigint
+
+export const writeRows = (rows: ReadonlyArray<ReadonlyArray<Cell>>): Effect.Effect<void> => write(rows.map((cells) => `${cells.join(",")}\n`).join(""))
+
+/** Spreadsheets keep only 15 digits of a number, so each amount stands in wei and in ether. */
+export const amountCells = (wei: bigint | null | undefined): ReadonlyArray<Cell> => {
+  if (wei === null || wei === undefined) return ["", ""]
+  return [wei, wei < 0n ? `-${inUnit(-wei, "ETH")}` : inUnit(wei, "ETH")]
+}
+
+export const csvColumns = "time,l1Block,transaction,block,kind,amount,unit,amountEth,gasCostWei,gasCostEth".split(",")
+
+export interface CsvLine {
+  readonly time: string
+  readonly l1Block?: number | undefined
+  readonly transaction?: string | null | undefined
+  readonly block?: number | undefined
+  readonly kind: string
+  /** In wei. An amount that is not known leaves its cells empty. */
+  readonly amount?: bigint | undefined
+  readonly gasCost?: bigint | undefined
+}
+
+export const csvCells = ({ amount, block, gasCost, kind, l1Block, time, transaction }: CsvLine): ReadonlyArray<Cell> => {
+  const [wei, ether] = amountCells(amount)
+  return [time, l1Block ?? "", transaction ?? "", block ?? "", kind, wei!, "wei", ether!, ...amountCells(gasCost)]
+}
+
+/** Prints one object in one line, with one long list among its fields. */
+export class JsonList {
+  #separator = ""
+
+  open(fields: object, list: string): Effect.Effect<void> {
+    return write(`${toJson(fields).slice(0, -1)},"${list}":[`)
+  }
+
+  add(items: ReadonlyArray<object>): Effect.Effect<void> {
+    if (items.length === 0) return Effect.void
+    const text = this.#separator + toJson(items).slice(1, -1)
+    this.#separator = ","
+    return write(text)
+  }
+
+  close(fields: object): Effect.Effect<void> {
+    return write(`],${toJson(fields).slice(1)}\n`)
+  }
+}

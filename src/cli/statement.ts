@@ -1,0 +1,113 @@
+/**
+ * `lignum statement`: a prover's books for some whole days, from its opening to its closing balances.
+ */
+import { Effect } from "effect"
+import { Command, Flag } from "effect/cli"
+import { accountsOf } from "../chains/l1/books/Holdings.ts"
+import type { Period } from "../chains/l1/books/Period.ts"
+import { type Closing, readStatement, type StatementSink } from "../chains/l1/books/Statement.ts"
+import { startOf } from "../domain/Days.ts"
+import { exactEther } from "../domain/Ether.ts"
+import { type Balances, gainOf, places, type StatementEntry } from "../domain/Statement.ts"
+import { amountCells, type Cell, csvCells, csvColumns, JsonList, writeRows } from "./books/exports.ts"
+import { booksFlags, isoTime, openBooks, periodJson, periodText } from "./books/period.ts"
+import { json, printLines, table } from "./support/output.ts"
+
+type Row = ReadonlyArray<Cell>
+
+const columns: Row = [...csvColumns, "entry", "address", ...places.flatMap((place) => [`${place}Wei`, `${place}Eth`])]
+
+const placeCells = (balances: Balances): Row => places.flatMap((place) => amountCells(balances[place]))
+
+/** `amount` less `gasCostWei` is what the prover has gained by an entry. */
+const entryRow = ({ address, change, time, type, ...entry }: StatementEntry): Row => {
+  const gain = gainOf(change)
+  const amounts = type === "gas" ? { amount: 0n, gasCost: -gain } : { amount: gain, gasCost: 0n }
+  return [...csvCells({ ...entry, ...amounts, time: isoTime(time) }), type, address ?? "", ...placeCells(change)]
+}
+
+const balanceRow = (name: string, time: bigint, l1Block: number, balances: Balances): Row => {
+  return [...csvCells({ time: isoTime(time), l1Block, kind: "balance" }), name, "", ...placeCells(balances)]
+}
+
+const missingRow = (sentence: string): Row => {
+  return [...csvCells({ time: "", kind: `"${sentence}"` }), "missing", "", ...places.flatMap(() => ["", ""])]
+}
+
+/** One form of the statement. */
+interface Form extends StatementSink {
+  readonly close: (closing: Closing) => Effect.Effect<void>
+}
+
+const asCsv = (period: Period, now: bigint): Form => ({
+  open: (opening) => writeRows([columns, balanceRow("opening", startOf(period.first), period.from - 1, opening)]),
+  add: (entries) => writeRows(entries.map(entryRow)),
+  close: ({ closing, missing }) => {
+    const end = period.isOpen ? now : startOf(period.last + 1) - 1n
+    return writeRows([balanceRow("closing", end, period.to, closing), ...missing.map(missingRow)])
+  }
+})
+
+const asJson = (heading: object): Form => {
+  const list = new JsonList()
+  return {
+    open: (opening) => list.open({ ...heading, opening }, "entries"),
+    add: (entries) => list.add(entries.map((entry) => ({ ...entry, time: isoTime(entry.time) }))),
+    close: ({ closing, missing, sums }) => {
+      const totals = { credited: sums.gainFrom("credit"), gas: -sums.gainFrom("gas"), profit: sums.profit }
+      return list.close({ closing, ...totals, reconciles: missing.length === 0, missing })
+    }
+  }
+}
+
+const signed = (wei: bigint): string => wei < 0n ? `-${exactEther(-wei)}` : exactEther(wei)
+
+const textLines = (title: string, { closing, missing, opening, sums }: Closing): ReadonlyArray<string> => {
+  const shown = places.filter((place) => place !== "owed" || !!opening.owed || sums.lines.some(({ type }) => type === "debt"))
+  const cells = (amounts: Balances, zero: string): ReadonlyArray<string> =>
+    shown.map((place) => amounts[place]).map((wei) => wei === null ? "unknown" : wei === 0n ? zero : `${amountCells(wei)[1]}`)
+  const rows = [
+    ["in ETH", "entries", ...shown],
+    ["opening balance", "", ...cells(opening, "0")],
+    ...sums.lines.map(({ change, count, kind, type }) => [`${type}: ${kind}`, `${count}`, ...cells(change, "")]),
+    ["closing balance", "", ...cells(closing, "0")]
+  ]
+  const parts = `${signed(sums.gainFrom("credit"))} of credits, less ${signed(-sums.gainFrom("gas"))} of gas`
+  const verdict = missing.length === 0
+    ? ["The statement reconciles to the wei. Add --csv to export its entries."]
+    : ["The statement is incomplete. It lacks:", ...missing.map((sentence) => `- ${sentence}`)]
+  return [title, "", ...table(rows), "", `The profit is ${signed(sums.profit)}: ${parts}.`, ...verdict]
+}
+
+const asText = (title: string): Form => ({
+  open: () => Effect.void,
+  add: () => Effect.void,
+  close: (closing) => printLines(textLines(title, closing))
+})
+
+const csv = Flag.Boolean("csv").pipe(Flag.withDescription("Print every entry as a line of CSV"), Flag.withDefault(false))
+
+export const statement = Command.make(
+  "statement",
+  { ...booksFlags, csv, json },
+  Effect.fn(function*({ csv, json, ...given }) {
+    const { history, owner, period } = yield* openBooks(given)
+    const { payer, prover } = owner
+    const now = history.latest.timestamp
+    const paidBy = payer === prover ? "" : ` and of its gas account ${payer}`
+    const title = `The books of prover ${prover}${paidBy}, ${periodText(period, now)}`
+    const heading = { prover, accounts: accountsOf(owner), ...periodJson(period) }
+    const form = csv ? asCsv(period, now) : json ? asJson(heading) : asText(title)
+    const closing = yield* readStatement(history, owner, period, form)
+    yield* form.close(closing)
+    if (csv || json) yield* Effect.forEach(closing.missing, (sentence) => Effect.logWarning(`the statement lacks ${sentence}`))
+  })
+).pipe(
+  Command.withExamples([
+    { command: "lignum statement --config prover.json", description: "Add up the books of the last month" },
+    {
+      command: "lignum statement --config prover.json --from 2027-01-01 --to 2027-12-31 --csv",
+      description: "Export a year, for bookkeeping"
+    }
+  ])
+)

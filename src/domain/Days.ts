@@ -1,0 +1,48 @@
+/**
+ * Whole days in UTC, as books need them. Pure.
+ */
+import { Result, Schema } from "effect"
+
+const secondsPerDay = 86_400
+
+/** A day's number since 1970. */
+export type Day = number
+
+export const dayOf = (seconds: bigint): Day => Math.floor(Number(seconds) / secondsPerDay)
+
+export const startOf = (day: Day): bigint => BigInt(day * secondsPerDay)
+
+export const dateOf = (day: Day): string => new Date(1_000 * day * secondsPerDay).toISOString().slice(0, 10)
+
+const parse = (date: string): Day => Date.parse(`${date}T00:00:00Z`) / 1_000 / secondsPerDay
+
+const isDate = (text: string): boolean => /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && parse(text) > 0 && dateOf(parse(text)) === text
+
+export const DateText = Schema.String.check(Schema.makeFilter(isDate, { expected: "a date such as 2027-01-31" }))
+
+/** From the start of one day to the end of another. */
+export interface Days {
+  readonly first: Day
+  readonly last: Day
+  /** Whether the last day has not ended on L1. */
+  readonly isOpen: boolean
+}
+
+export interface DaysAsked {
+  readonly from?: string | undefined
+  readonly to?: string | undefined
+  /** So many finished days: before today, or up to `to`. */
+  readonly days?: number | undefined
+}
+
+export const usualDays = 30
+
+/** @param today by L1's clock */
+export const chooseDays = ({ days, from, to }: DaysAsked, today: Day): Result.Result<Days, string> => {
+  if (from !== undefined && days !== undefined) return Result.fail("--from and --days both set the first day: omit one")
+  const last = to === undefined ? today : Math.min(parse(to), today)
+  const isOpen = last === today
+  const first = from === undefined ? last - (days ?? usualDays) + (isOpen ? 0 : 1) : parse(from)
+  if (first > today) return Result.fail(`--from ${from} is after L1's present day, ${dateOf(today)}: name an earlier day`)
+  return first > last ? Result.fail(`--from ${from} is after --to ${to}: swap them`) : Result.succeed({ first, last, isOpen })
+}
