@@ -54,7 +54,8 @@ const firstPage = Effect.fnUntraced(function*<A, E>(
     const to = from + blocks - 1
     const found = yield* Effect.result(ask(from, to))
     if (Result.isSuccess(found)) {
-      width.accept(blocks, to < range.to)
+      // A backward search has few requests, and none to spare for trying a wider range.
+      if (!isBackwards) width.accept(blocks, to < range.to)
       return { from, to, events: found.success }
     }
     yield* refused(found.failure, blocks)
