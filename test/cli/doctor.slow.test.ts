@@ -108,7 +108,7 @@ describe("lignum doctor", () => {
         const faults: ReadonlyArray<Fault> = [
           { code: "AccountLow", plant: () => {}, cure: [new RegExp(`Send ether to ${address}`), pay] },
           { code: "NotRegistered", plant: () => {} },
-          { code: "EarningsElsewhere", plant: () => set("l1.earnings", `0x${"10".repeat(20)}`) },
+          { code: "EarningsElsewhere", plant: () => set("l1.earnings", wallet.account.address) },
           { code: "FileUnusable", plant: () => chmodSync(at("l1.key"), 0o644) },
           { code: "FileUnusable", plant: () => chmodSync(at("rpc.secret"), 0o644) },
           {

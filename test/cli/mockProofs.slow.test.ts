@@ -82,7 +82,7 @@ it.live("a mock deploys on Sepolia only with consent, and its warning outlasts a
       expect(await run(`init ${joined} --keys ${keys} --config ${config}`)).toMatchObject(ending(0, warning))
       // The check needs neither the file's word nor a key folder.
       writeFileSync("silent.json", JSON.stringify({ ...read("join.json"), developmentKeys: false, mockProofs: undefined }))
-      expect(await run(`check deployment silent.json --l1 ${url}`)).toMatchObject(ending(0, `▲ the verifiers' code: ${warning}`))
+      expect(await run(`check deployment silent.json --l1 ${url}`)).toMatchObject(ending(2, `▲ the verifiers' code: ${warning}`))
     }
     await expectWarnings("mock", "before.json")
 

@@ -59,7 +59,7 @@ live("a rollup needs no URL in an argument, and shows none when its servers fail
     yield* Effect.promise(() => chain.mine({ blocks: 70 }))
     yield* succeeds("deploy", "--config", at("rollup.json"))
     yield* succeeds("watch", "--join", at("join.json"), "--once")
-    yield* succeeds("check", "deployment", at("join.json"))
+    yield* succeeds("check", "deployment", at("join.json"), "--as-prover")
 
     // The node's commands read the file, too. They return only with the confirmations.
     const prover = ["--join", at("join.json"), "--data", at("prover"), "--l1-key-file", at(l1.keyFile), "--proving-keys", at("keys")]

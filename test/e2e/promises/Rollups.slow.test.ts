@@ -141,7 +141,8 @@ describe("format 3", () => {
     const { at, chain, l1 } = stage
     yield* govern(stage, "resume.json")
     yield* passAWeek(chain)
-    yield* succeeding("decide", at("resume.json"), "--config", at("rollup.json"))
+    const { contract } = JSON.parse(readFileSync(at("resume.json"), "utf8")).proposal.decision
+    yield* succeeding("decide", at("resume.json"), "--config", at("rollup.json"), "--yes", contract)
     const words = ["watch", "--join", at("join.json"), "--l1", l1, "--once", "--json"]
     const watched = yield* Effect.promise(() => lignumHere(words))
     expect(lastLine(watched).rollup.settling).toMatchObject({ settledBlock: 2 })

@@ -163,8 +163,8 @@ governed("a successor or a verifier from a factory fails, and gets a warning if 
 
   // anvil keeps the states of 256 blocks.
   await chain.mine({ blocks: 300 })
-  await expectCheck(0, "their creation", `^unchecked: the creation of StateUpdate .${forged}. was not found`)
-  expect(await ok(["check", "deployment", at("join.json"), "--l1", url, "--keys", at("keys-1")])).toMatch(
+  await expectCheck(2, "their creation", `^unchecked: the creation of StateUpdate .${forged}. was not found`)
+  expect(await ok(["check", "deployment", at("join.json"), "--l1", url, "--keys", at("keys-1"), "--as-prover"])).toMatch(
     /^▲ .*WARNING about their creation.*It remains unverified whether a contract was created with an invented block/m
   )
 })
@@ -185,7 +185,7 @@ governed("a verifier that accepts every proof fails, although it reports the rig
   await redeploy((data, nonce) => nonce === 2 ? acceptsAll : data)
   await expectCheck(2, "the verifiers' code", "^missing: .*was not created from their folder")
   expect(await refused(checking())).toContain("✗ the verifiers' code")
-  await expectCheck(0, "the verifiers' code", "^unchecked: you gave no key folder", [])
+  await expectCheck(2, "the verifiers' code", "^unchecked: you gave no key folder", [])
 })
 
 governed("such a verifier also fails in a predecessor that has switched it off", async (its) => {
@@ -209,7 +209,7 @@ governed("lignum's own verifier with another creation fails without a key folder
   const { chain, create, expectCheck, join, name, successor } = its
   const real = await create(concat([build.contracts.UltraHonkVerifier.bytecode, pad(join.vault)]))
   await name(await successor({ verifiers: [real] }))
-  await expectCheck(0, "their creation", "^ok", [])
+  await expectCheck(2, "their creation", "^ok", [])
   const forged = await create(leaving(await chain.getCode({ address: real })))
   await name(await successor({ verifiers: [forged] }))
   await expectCheck(2, "their creation", `^missing: UltraHonkVerifier .${forged}. was created by other code`, [])
@@ -222,12 +222,12 @@ governed("an honest upgrade is checked by its record and by both key folders", a
   await chain.mine({ blocks: 1_000 })
   await install(json("successors.json").at(-1).contract)
   await ok(deploying)
-  await expectCheck(0, "the verifiers' code", "^unchecked: you gave no key folder", ["keys-2"])
+  await expectCheck(2, "the verifiers' code", "^unchecked: you gave no key folder", ["keys-2"])
   await expectCheck(0, "the verifiers' code", "^ok", ["keys-1", "keys-2"])
   await expectCheck(2, "the verifiers' code", "^missing: .*other keys than your folder.*pass the present one", ["keys-1"])
-  await expectCheck(0, "their creation", "^ok", [])
+  await expectCheck(2, "their creation", "^ok", [])
   writeFileSync(at("successors.json"), "[{")
-  await expectCheck(0, "their creation", "^unchecked: the creation of StateUpdate .*successors.json", [])
+  await expectCheck(2, "their creation", "^unchecked: the creation of StateUpdate .*successors.json", [])
 })
 
 governed("the block of a successor that another program has created is recorded, too", async (its) => {
