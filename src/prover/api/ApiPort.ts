@@ -15,7 +15,7 @@ import { conditionFamily, formatMetrics, metricsType, processFamilies } from "..
 import { NotReady } from "./Api.ts"
 
 /** A client that stops reading is disconnected after a minute. It can resume. */
-const limits = { connections: 256, silence: 60_000 }
+const limits = { connections: 256, silence: 60_000, evicts: true }
 
 /** The answer to a request that comes before the node's roles run. */
 export const starting = new NotReady({ message: "the node is starting", cure: "Ask again in a few seconds. `/readyz` says what the node waits for." })
