@@ -12,6 +12,7 @@
 import type { Piece } from "../forest/Forest.ts"
 import type { Address } from "../Hash.ts"
 import { type Atom, atomKey } from "./Atom.ts"
+import type { Claim } from "./Claims.ts"
 import type { Decision, PlanningSituation, Strategy } from "./Strategy.ts"
 
 /** A proof that is still needed, and that the node's budgets, prices and quarantine allow. */
@@ -42,6 +43,20 @@ export interface CustomChoice {
   readonly termsOf: (atom: Atom) => Pick<OpenJob, "proverGas" | "pay">
 }
 
+const jobOf = (termsOf: CustomChoice["termsOf"], atom: Atom, claims: ReadonlyArray<Claim>, isRecommended: boolean): OpenJob => ({
+  kind: atom.kind,
+  from: atom.from,
+  to: atom.to,
+  ...termsOf(atom),
+  claimedBy: claims.map(({ prover }) => prover),
+  isRecommended
+})
+
+/** Whether the function accepts one job that the node recommends. */
+export const isChosen = ({ choose, termsOf }: CustomChoice, atom: Atom, claims: ReadonlyArray<Claim>): boolean => {
+  return choose([jobOf(termsOf, atom, claims, true)]).length > 0
+}
+
 function* decide<P extends Piece>(
   configured: Strategy,
   { choose, termsOf }: CustomChoice,
@@ -51,14 +66,7 @@ function* decide<P extends Piece>(
   // A strategy may skip an atom, and take it later. Its last decision counts.
   const lastOf = new Map(decisions.map((decision) => [atomKey(decision.atom), decision]))
   const open = decisions.filter((one) => lastOf.get(atomKey(one.atom)) === one && situation.obstacle(one.atom) === undefined)
-  const jobs = open.map(({ atom, take }): OpenJob => ({
-    kind: atom.kind,
-    from: atom.from,
-    to: atom.to,
-    ...termsOf(atom),
-    claimedBy: situation.claims(atom).map(({ prover }) => prover),
-    isRecommended: take
-  }))
+  const jobs = open.map(({ atom, take }) => jobOf(termsOf, atom, situation.claims(atom), take))
   const chosen = new Set((jobs.length === 0 ? [] : choose(jobs)).map((job) => lastOf.get(atomKey(job))!))
 
   let replayed = 0

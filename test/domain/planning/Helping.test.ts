@@ -101,6 +101,8 @@ describe("OC-3: a node", () => {
   it("pauses twice as long after each failed trial", () => {
     const trials = new Trials()
     trials.worked(0)
-    expect([false, false, true].map((succeeds) => (trials.ended(succeeds), trials.isDue(1, 2)))).toEqual([true, false, true])
+    const facts = { now: 2, paces: () => ({ own: 4, fastest: 1 }), begun: [{ atom: blockAtom(1) }], obstacle: () => undefined }
+    const isDueAfter = (end) => (end(), trials.next(facts) !== undefined)
+    expect([() => trials.failed(1), () => trials.stopped(1, 2, true, 0), () => trials.proved(true)].map(isDueAfter)).toEqual([true, false, true])
   })
 })

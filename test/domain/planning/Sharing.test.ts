@@ -429,6 +429,32 @@ describe("OC-6: led runs", () => {
       expect(starts(planner, now + 11 * minute)).toEqual([])
     })
 
+    it("after a failed trial, a node says so, and waits for its next one", () => {
+      const planner = beside()
+      const [{ atom }] = planner.decide(minute, termsAt(0n)).start
+      planner.quarantine(atom)
+      planner.ended(atom)
+      expect([planner.untimed, starts(planner, 12 * minute)]).toEqual([{ _tag: "Failed", block: 32 }, []])
+      tries(planner, 13 * minute, minute)
+      expect([planner.untimed, planner.tooSlow(14 * minute)]).toEqual([undefined, undefined])
+    })
+
+    it("a trial skips a quarantined block, and one that does not pay", () => {
+      const planner = beside()
+      planner.quarantine({ from: 31, to: 32 })
+      expect(planner.decide(minute, termsAt(10n ** 30n)).start).toEqual([])
+      expect(planner.untimed).toMatchObject({ _tag: "Hindered" })
+      expect(planner.decide(minute, termsAt(0n)).start).toMatchObject([{ atom: { to: 31 }, reason: { isTrial: true } }])
+    })
+
+    it("a node says so if its first trial outlasts its block", () => {
+      const planner = beside()
+      planner.decide(minute, termsAt(0n))
+      settle(planner, 32, 5 * minute, { provers: [bob], ownLeaves: 0 })
+      planner.decide(5 * minute, termsAt(0n))
+      expect(planner.untimed).toEqual({ _tag: "Outlasted", block: 32 })
+    })
+
     it("a fast rival that never books keeps a slow node out for only an hour", () => {
       const planner = beside({ bobNeeds: 10_000 })
       planner.assign(noAssignment, 0, { assignment: { order: [bob, me], among: 2 }, bookings: [] })
