@@ -74,6 +74,14 @@ groups:
           summary: "Checkpoints wait, nothing brings the next update closer, and no other alarm explains it."
           description: "Do what the alarm says. It names what the node waits for."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumSettlingLate
+        expr: "lignum_condition{code=\"SettlingLate\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "A checkpoint has waited for longer than `targetLag`, 30 minutes by default, and for ten minutes beyond `settling.patience`. Small updates do not end this alarm."
+          description: "Do what the alarm says. It names what the node waits for."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumJobQuarantined
         expr: "lignum_condition{code=\"JobQuarantined\"} == 1"
         labels:
@@ -225,6 +233,14 @@ groups:
         annotations:
           summary: "The rollup assigns its blocks to registered provers, and this prover is not registered. Its proofs earn no prover fees."
           description: "Run `lignum register` with the node's configuration. This locks a bond. Blocks are assigned to it from the next update on."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumNodeUntimed
+        expr: "lignum_condition{code=\"NodeUntimed\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The node gets work only once it has shown its speed, and the proofs with which it times itself fail, do not end, or are not allowed by its settings."
+          description: "`lignum jobs list` shows why a proof has failed, and `lignum doctor` checks the prover. If the price is the cause, lower `work.reservationPrice`, or wait. The node tries again by itself."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumLeaderShunned
         expr: "lignum_condition{code=\"LeaderShunned\"} == 1"

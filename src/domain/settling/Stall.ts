@@ -6,11 +6,14 @@
  */
 import type { PlannerView } from "../planning/PlannerView.ts"
 import type { Awaited } from "./Awaited.ts"
+import type { SettlingPolicy } from "./Settling.ts"
 
 /** What is known since the tip last moved. */
 export interface StallMemory {
   /** By step: its furthest progress, and the milliseconds spent in the step since then. */
   readonly steps: ReadonlyMap<string, { readonly progress: number; readonly spent: number }>
+  /** The last step that was no aside. */
+  readonly last?: string | undefined
   /** The step that has run out of time, if one has. */
   readonly stalledAt: Awaited | undefined
   /** The milliseconds since the node last waited for that step. */
@@ -25,18 +28,26 @@ const longestLoop = 2 * 60_000
 /** Each attempt at an update passes these steps, often too fast to be seen. To reach them is no progress. */
 const firstSteps = ["assembly", "queue"]
 
-/** Counts some milliseconds of waiting. A stall ends with progress, or when its step is left for good. */
-export const afterWaiting = (memory: StallMemory, awaited: Awaited, elapsed: number): StallMemory => {
+/**
+ * Counts some milliseconds of waiting. A stall ends with progress, or when its step is left for good.
+ *
+ * @param isAside whether the step is a transaction other than an update, such as a price vote. That is no progress,
+ *   and the step before it waits meanwhile.
+ */
+export const afterWaiting = (memory: StallMemory, awaited: Awaited, elapsed: number, isAside = false): StallMemory => {
   const { allowed, progress, step } = awaited
   const known = memory.steps.get(step)
   const advances = known === undefined || progress > known.progress
   const record = advances ? { progress, spent: 0 } : { ...known, spent: known.spent + elapsed }
   const steps = new Map(memory.steps).set(step, record)
+  const last = isAside ? memory.last : step
+  const interrupted = last === undefined || last === step ? undefined : steps.get(last)
+  if (interrupted !== undefined) steps.set(last!, { ...interrupted, spent: interrupted.spent + elapsed })
   const awayFor = memory.awayFor + elapsed
-  const isProgress = advances && !firstSteps.includes(step)
+  const isProgress = advances && !isAside && !firstSteps.includes(step)
   const isInLoop = !isProgress && memory.stalledAt !== undefined && memory.stalledAt.step !== step && awayFor <= longestLoop
-  if (isInLoop) return { steps, stalledAt: memory.stalledAt, awayFor }
-  return { steps, stalledAt: record.spent > allowed ? awaited : undefined, awayFor: 0 }
+  if (isInLoop) return { steps, last, stalledAt: memory.stalledAt, awayFor }
+  return { steps, last, stalledAt: record.spent > allowed ? awaited : undefined, awayFor: 0 }
 }
 
 /** Whether the tip cannot pass a quarantined job's last block. Another prover's proof may replace it. */
@@ -47,3 +58,11 @@ export const blocksTheTip = (
   kind === "block"
     ? block === provenTo.number + 1 && quarantined.some((number) => number === block)
     : block > (kind === "merge" ? completeTo : tip.number) && block <= provenTo.number
+
+/** Nodes that wait for their patience need some minutes more for the update itself. */
+const updateTime = 10 * 60_000
+
+/** How long a checkpoint may wait before that is worth a warning, however many small updates come meanwhile. */
+export const lateAfter = ({ parameters, patience }: Pick<SettlingPolicy, "parameters" | "patience">): number => {
+  return Math.max(1_000 * parameters.targetLag, patience + updateTime)
+}

@@ -15,6 +15,7 @@ import {
 } from "../../../src/domain/settling/Settling.ts"
 import type { Turn } from "../../../src/domain/settling/Turn.ts"
 import { checkpoint, prover, range, ref } from "../builders.ts"
+import { nextSettlable } from "../../../src/domain/settling/Patience.ts"
 
 const [me, other] = [prover(1), prover(2)]
 const [hour, deadline] = [3_600, defaults.proofDeadline]
@@ -55,6 +56,8 @@ const rollup = (change: Partial<RollupFacts> = {}): RollupFacts => ({
 
 /** Proofs of so many blocks from the tip on. */
 const proven = (blocks: number) => Array.from({ length: blocks }, (_, i) => range(i, i + 1))
+
+const settlableAtZero = nextSettlable(undefined, { now: 0, tip: 0, reach: 4, fullUpdate: 3 })
 
 interface Case {
   readonly now?: number
@@ -145,7 +148,7 @@ describe("patience", () => {
     assert.deepStrictEqual(history([0, 299, 300, 301], () => ({ proven: 2 })), ["TooFewBlocks", "TooFewBlocks", "TooFewBlocks", "Submit to 2"])
   })
 
-  it("begins with something to settle, and anew with each tip", () => {
+  it("begins with something to settle, and goes on after a small update", () => {
     assert.deepStrictEqual(history([0, 1_000, 1_300, 1_301], (second) => ({ proven: second < 1_000 ? 0 : 2 })), [
       "NoProof",
       "TooFewBlocks",
@@ -155,7 +158,9 @@ describe("patience", () => {
     const moved = { tip: ref(1), open: [{ checkpoint: checkpoint(4), registeredAt: 0n }] }
     const { memory } = decide({ proven: 2 })
     const facts = { now: 301_000, rollup: rollup(moved), heaviest: [range(1, 2)] }
-    assert.strictEqual(word(decideSettling(memory, facts, policy).step), "TooFewBlocks")
+    assert.strictEqual(word(decideSettling(memory, facts, policy).step), "Submit to 2")
+    const later = { ...facts, rollup: rollup({ ...moved, tip: ref(2) }), heaviest: [range(2, 3)] }
+    assert.strictEqual(word(decideSettling(memory, later, policy).step), "TooFewBlocks")
   })
 
   it("ST-4: is as old as L1's idle clock where the proofs were there before this node started", () => {
@@ -239,7 +244,7 @@ describe("ST-5: the head start where the final proof is slow", () => {
 
   it("is two slots of L1 in a rollup with a fund, also without patience, unless it is configured", () => {
     const parameters = { ...defaults, market: { ...noMarketRules, refundMaxBaseFee: 1n } }
-    const impatient = { ...fresh, settlable: { of: ref(0).hash, at: 0 } }
+    const impatient = { ...fresh, settlable: settlableAtZero }
     const both = (policy) => [waits(fresh, { policy }), waits(impatient, { now: 400_000, policy })]
     assert.deepStrictEqual(both({ parameters, headStart: undefined }), [24_000, 24_000])
     assert.deepStrictEqual(both({ parameters, headStart: 1_000 }), [1_000, 0])
@@ -247,7 +252,7 @@ describe("ST-5: the head start where the final proof is slow", () => {
   })
 
   it("outlasts patience, but not the node's turn", () => {
-    const impatient = { ...after(own), settlable: { of: ref(0).hash, at: 0 } }
+    const impatient = { ...after(own), settlable: settlableAtZero }
     assert.strictEqual(waits(impatient, { now: 400_000 }), 40_000)
     assert.strictEqual(waits(impatient, { now: 400_000, turn: turnOf(last) }), 0)
   })

@@ -122,3 +122,15 @@ describe("ND-4: a quarantined job blocks the tip", () => {
   it("of a merge that no other proof replaces", () => assert.deepStrictEqual(blocking("merge"), [5, 6]))
   it("of an update beyond the tip", () => assert.deepStrictEqual(blocking("submission"), [3, 4, 5, 6]))
 })
+
+it("ND-5: price votes neither pause nor end the wait for a proof", () => {
+  const proof = { step: "buying", progress: 0, allowed: 15 * minute }
+  const raised = []
+  let memory = noStall
+  for (let at = 0; at < 30; at++) {
+    const vote = { step: `depth of vote ${at}`, progress: 0, allowed: 15 * minute }
+    memory = at % 2 === 0 ? afterWaiting(memory, proof, minute) : afterWaiting(memory, vote, minute, true)
+    raised.push(memory.stalledAt === proof)
+  }
+  assert.deepStrictEqual([raised.indexOf(true), raised.lastIndexOf(false)], [16, 15])
+})

@@ -11,6 +11,7 @@ import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
 import { accounts, alarmsOf, begunBy, domain, paidBlocks, proofs, settledTo, startSharing, tip } from "./sharingNodes.ts"
 import { pass, virtual } from "./virtual.ts"
 import { activityOf, deedsOf, minute, said, until, worldOf } from "./world.ts"
+import { ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
 
 const inWorld = ({ blockTime = 10, checkpointInterval = 2, lead = 4 * minute, length, provers = 2, run, ...more }) => {
   const market = { ...noMarketRules, updateBlocks: run, leadTime: lead, ...more }
@@ -71,6 +72,23 @@ describe("OC-7: a node books only if it can lead", () => {
       yield* pass(13 * minute)
       expect([(yield* line).toSorted(), yield* alarmsOf(slow)]).toEqual([[0, 1], []])
     }).pipe(inWorld({ run: 6, length: 40, blockTime: 30 })))
+
+  virtual("a node whose trial is refused asks once in 12 minutes, says so, and books once its prover works", () =>
+    Effect.gen(function*() {
+      let refused = 0
+      const refuse = Effect.fail(new ProvingFailed({ subject: "the block", reason: "it is refused", retry: false }))
+      const programs = (model) => ({
+        ...model,
+        proveBlock: (...all) => Effect.suspend(() => refused < 2 ? (refused++, refuse) : model.proveBlock(...all))
+      })
+      yield* startAt(0, () => 2)
+      yield* settledTo(6)
+      const newcomer = yield* startSharing(1, { blocksPerUpdate: 6 }, { ...merging, programs, planning: { leaderProofTime: 6_000 } })
+      yield* pass(11 * minute)
+      expect([refused, yield* alarmsOf(newcomer)]).toEqual([1, ["NodeUntimed"]])
+      yield* pass(18 * minute)
+      expect([refused, yield* alarmsOf(newcomer), (yield* line).includes(1)]).toEqual([2, [], true])
+    }).pipe(inWorld({ run: 6, length: 80, blockTime: 30 })))
 
   virtual("if no prover is fast enough, the fastest ones book", () =>
     Effect.gen(function*() {
@@ -269,4 +287,36 @@ describe("ST-12, OC-7: bookings", () => {
       assert.deepStrictEqual(yield* Effect.forEach(nodes, bookingsBy), [["book"], ["book"]])
       assert.sameMembers((yield* updates).slice(-2).map(([by]) => by), [0, 1])
     }).pipe(inWorld({ run: 4, length: 24, rotates: true })))
+})
+
+describe("small updates restart no clock", () => {
+  /** Settles one block at any price every five minutes. */
+  const split = Effect.gen(function*() {
+    const splitter = yield* startSharing(0, { blocksPerUpdate: 1, maxBlocks: 1, profitableOnly: false })
+    const piece = Effect.flatMap(tip, (at) => settledTo(at + 1))
+    yield* Effect.forkScoped(Effect.forever(Effect.all([piece, splitter.stop, pass(5 * minute), splitter.start])))
+  })
+
+  for (const [name, lead] of [["beside a leader that splits its run", 4 * minute], ["in the open race", 0]]) {
+    virtual(`the rest is settled after one patience, ${name}`, () =>
+      Effect.gen(function*() {
+        if (lead > 0) yield* bookFirstRuns(0, 1)
+        yield* Ref.set((yield* ModelChain).gasPrice, 3n * 10n ** 9n)
+        yield* split
+        yield* startSharing(1, { blocksPerUpdate: 12, patience: Duration.minutes(8), maxLoss: 10n ** 18n })
+        yield* pass(13 * minute)
+        expect((yield* updates).at(0)).toEqual([0, 1])
+        expect((yield* updates).at(-1)).toEqual([1, 12])
+      }).pipe(inWorld({ run: 12, length: 12, lead })))
+  }
+
+  virtual("a node warns of a checkpoint that has waited for `targetLag`, although pieces keep settling", () =>
+    Effect.gen(function*() {
+      yield* split
+      const watching = yield* startSharing(1, { blocksPerUpdate: 12, races: false, patience: Duration.minutes(2) })
+      yield* pass(30 * minute)
+      expect(yield* alarmsOf(watching)).toEqual([])
+      yield* pass(4 * minute)
+      expect([yield* alarmsOf(watching), (yield* tip) > 4]).toEqual([["SettlingLate"], true])
+    }).pipe(inWorld({ run: 12, length: 12, checkpointInterval: 12, lead: 0 })))
 })

@@ -46,6 +46,7 @@ const explanations: Readonly<Partial<Record<ConditionCode, Explanation>>> = {
   // Only the next proof can show that the prover works again.
   ProverFailing: { by: [...provingFaults, "crashingData"], lingers: Infinity },
   JobQuarantined: { by: [...provingFaults, "LedgerWrong"], lingers: Infinity },
+  NodeUntimed: { by: [...provingFaults, "LedgerWrong", "LedgerOutage", "Underpriced", "CostlyBlock"], lingers: Infinity },
   ProofServiceFailing: refusedOrders,
   // The same holds for the next update. `Agreement.ts` checks that a success ends these alarms.
   ProofRefused: { by: ["wrongBuild", "KeyUpgrade"], lingers: Infinity },
