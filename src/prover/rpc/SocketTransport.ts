@@ -42,12 +42,8 @@ interface Attendant {
   readonly gone: Deferred.Deferred<void>
 }
 
-/**
- * Wraps a client's connection. It reads no further requests while the client does not read its answers, and writes nothing once the
- * connection is closed.
- */
+/** Wraps a client's connection. It reads no further requests while the client does not read its answers. */
 const fromClient = (socket: Socket.Socket, tls: TLSSocket, service: ServiceName): Socket.Socket => {
-  const closed = new Socket.SocketError({ reason: new Socket.SocketWriteError({ cause: new Error("the client has disconnected") }) })
   const drained: Effect.Effect<void> = Effect.suspend(() =>
     !tls.writableNeedDrain ? Effect.void : Effect.callback<void>((resume) => {
       const done = () => resume(Effect.void)
@@ -58,11 +54,7 @@ const fromClient = (socket: Socket.Socket, tls: TLSSocket, service: ServiceName)
   const { reader } = limitMessages(socket, `a client of the ${service}`)
   return Socket.make({
     reader: Effect.map(reader, (whole) => ({ ...whole, pull: Effect.andThen(drained, whole.pull) })),
-    // Node never emits `drain` on a closed stream, so a write would wait for ever.
-    writer: Effect.map(socket.writer, (writer) => ({
-      ...writer,
-      write: (chunk) => Effect.suspend(() => (tls.destroyed ? Effect.fail(closed) : writer.write(chunk)))
-    }))
+    writer: socket.writer
   })
 }
 

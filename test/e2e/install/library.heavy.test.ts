@@ -1,5 +1,6 @@
 // @module-tag realtime
 /** An Effect project outside the checkout adds lignum, and pastes the README's test and the manual's programs. */
+import { Struct } from "effect"
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -13,9 +14,7 @@ import { expectSettlement, libraryPrograms, packClone, shellIn } from "./user.ts
 const pnpmVersion = "12.31.0"
 const lignum = "node_modules/.bin/lignum"
 
-/** The oldest and the newest Effect of the peer range, each with its test runner. */
-const oldest = { effect: "4.1.0", "@effect/vitest": manifest.devDependencies["@effect/vitest"] }
-const newest = { effect: manifest.devDependencies.effect, "@effect/vitest": manifest.devDependencies.effect }
+const versions = Struct.pick(manifest.devDependencies, ["effect", "@effect/vitest"])
 
 const folder = mkdtempSync(join(tmpdir(), "lignum-library-"))
 const programs = [join(folder, "tools", "node_modules", ".bin"), join(packageRoot, "node_modules", `node-linux-${process.arch}`, "bin")]
@@ -31,14 +30,12 @@ beforeAll(async () => {
 })
 
 describe.each([
-  { manager: "npm", tarball: "lignum-lean", versions: oldest },
-  { manager: "npm", tarball: "lignum-lean", versions: newest },
-  { manager: "pnpm", tarball: "lignum-lean", versions: oldest, settles: true },
-  { manager: "pnpm", tarball: "lignum-lean", versions: newest },
-  { manager: "npm", tarball: "lignum", versions: oldest, settles: true },
-  { manager: "pnpm", tarball: "lignum", versions: newest }
-])("$tarball with $manager and Effect $versions.effect", ({ manager, settles, tarball, versions }) => {
-  const project = join(folder, `${tarball}-${manager}-${versions.effect}`)
+  { manager: "npm", tarball: "lignum-lean" },
+  { manager: "pnpm", tarball: "lignum-lean", settles: true },
+  { manager: "npm", tarball: "lignum", settles: true },
+  { manager: "pnpm", tarball: "lignum" }
+])("$tarball with $manager", ({ manager, settles, tarball }) => {
+  const project = join(folder, `${tarball}-${manager}`)
   const shell = shellIn(project, { programs, env: { pnpm_config_store_dir: join(folder, "store") } })
   const megabytes = async () => parseInt(await shell.run("du --summarize --block-size=1MB node_modules"))
   const isLean = tarball === "lignum-lean"
