@@ -2,6 +2,9 @@
  * Chooses the Node that runs the command: the machine's own, or the one that npm installed with lignum. This module
  * must run on old versions, so it imports no package.
  *
+ * Each release of lignum bundles a Node with all known fixes. Only a later release of the same line is sure to have
+ * them too, so the command prefers the bundled Node to any other.
+ *
  * A missing security fix never stops the command, because a prover that is down loses money for certain.
  *
  * Example: the machine has 24.21.0. The command switches to a bundled 24.24.0. Without that, it stays, and warns.
@@ -12,9 +15,6 @@ type Version = readonly [major: number, minor: number, patch: number]
 /** The first release of each line with the fix of CVE-2026-111497, a remote code execution in the Brotli decoder. */
 const firstPatched: ReadonlyArray<Version> = [[22, 23, 4], [24, 22, 1], [26, 12, 1]]
 
-/** With the fixes of November 2026. The severe ones need servers and TLS features that lignum does not use. */
-const firstPreferred: ReadonlyArray<Version> = [[22, 23, 5], [24, 22, 3], [26, 13, 1]]
-
 const parse = (version: string): Version => version.split(".").map((part) => parseInt(part)) as [number, number, number]
 
 const isAtLeast = (version: Version, least: Version): boolean => (version[0] - least[0] || version[1] - least[1] || version[2] - least[2]) >= 0
@@ -23,13 +23,10 @@ const isAtLeast = (version: Version, least: Version): boolean => (version[0] - l
 export const isRecentNode = (version: string): boolean => isAtLeast(parse(version), [22, 19, 0])
 
 /** Lines 23 and 25 ended before the fix. Lines after the last one in the list began with it. */
-const hasFixOf = (firsts: ReadonlyArray<Version>) => (version: string): boolean => {
+export const isPatchedNode = (version: string): boolean => {
   const parsed = parse(version)
-  return isAtLeast(parsed, firsts.find(([major]) => major === parsed[0]) ?? firsts.at(-1)!)
+  return isAtLeast(parsed, firstPatched.find(([major]) => major === parsed[0]) ?? firstPatched.at(-1)!)
 }
-
-export const isPatchedNode: (version: string) => boolean = hasFixOf(firstPatched)
-export const isPreferredNode: (version: string) => boolean = hasFixOf(firstPreferred)
 
 /** Says why a version of Node is unsafe, and what to install. Undefined for a version with the fix. */
 export const unpatchedWarning = (version: string): string | undefined =>
@@ -45,9 +42,8 @@ export const unpatchedWarning = (version: string): string | undefined =>
  * @param bundled the bundled Node's version, if that Node is installed and starts
  */
 export const chooseNode = (own: string, bundled: string | undefined): "own" | "bundled" | undefined => {
-  for (const isFit of [isPreferredNode, isPatchedNode, isRecentNode]) {
-    if (isFit(own)) return "own"
-    if (bundled !== undefined && isFit(bundled)) return "bundled"
-  }
-  return undefined
+  if (bundled === undefined || !isRecentNode(bundled)) return isRecentNode(own) ? "own" : undefined
+  const isAsNew = parse(own)[0] === parse(bundled)[0] && isAtLeast(parse(own), parse(bundled))
+  // The bundled one may be another project's package of that name.
+  return isAsNew || (isRecentNode(own) && !isPatchedNode(bundled)) ? "own" : "bundled"
 }

@@ -28,8 +28,8 @@ it("the package and the image have the same, patched Node", () => {
 })
 
 it.each([
-  ...["22.23.5", "24.22.3", "26.13.1"].map((own) => [own, "24.24.0", "own"]),
-  ...["22.23.4", "24.22.2", "26.12.1"].flatMap((own) => [[own, "24.24.0", "bundled"], [own, undefined, "own"]]),
+  ...["24.24.0", "24.24.1", "24.100.0"].map((own) => [own, "24.24.0", "own"]),
+  ...["22.99.0", "24.22.3", "26.13.1"].flatMap((own) => [[own, "24.24.0", "bundled"], [own, undefined, "own"]]),
   ["24.22.2", "24.21.0", "own"],
   ["24.21.0", "24.24.0", "bundled"],
   ["26.0.0", "24.24.0", "bundled"],
