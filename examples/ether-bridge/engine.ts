@@ -5,7 +5,7 @@
  * others in their place. So each block is stored there before any geth imports it.
  */
 import { createHmac } from "node:crypto"
-import { existsSync } from "node:fs"
+import { existsSync, linkSync, rmSync, writeFileSync } from "node:fs"
 import { type Client, commitmentsToVersionedHashes, createClient, type Hex, http, zeroHash } from "viem"
 import { inData, readData } from "./bridge.ts"
 
@@ -40,7 +40,19 @@ export const choose = (engine: Client, headBlockHash: Hex, final: Hex = zeroHash
   return call<{ payloadId: Hex }>(engine, "engine_forkchoiceUpdatedV4", choice, attributes)
 }
 
-export const blockFile = (number: bigint): string => `blocks/${number}.json`
+const blockFile = (number: bigint): string => `blocks/${number}.json`
+
+/** Adds a block to the chain. A geth that has rewound its head may offer another block of a stored number: that fails. */
+export const storeBlock = (number: bigint, block: Payload): void => {
+  const draft = inData("blocks/draft")
+  // After a crash, the draft may still be a second name of a stored block.
+  rmSync(draft, { force: true })
+  writeFileSync(draft, JSON.stringify(block), { flush: true })
+  if (existsSync(inData(blockFile(number)))) throw new Error(`geth's head is behind block ${number}, which is stored and stays`)
+  // Unlike a rename, a link never replaces a file.
+  linkSync(draft, inData(blockFile(number)))
+  rmSync(draft)
+}
 
 /** Imports the stored blocks that geth lacks. geth executes each one, and refuses it if it is invalid. */
 export const catchUp = async (engine: Client): Promise<void> => {

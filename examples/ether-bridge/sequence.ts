@@ -1,12 +1,11 @@
 /**
  * The sequencer: `node sequence.ts ENGINE_URL FEE_RECIPIENT` makes a block from geth's pool every two seconds.
  */
-import { renameSync, writeFileSync } from "node:fs"
 import { setTimeout as sleep } from "node:timers/promises"
 import { toHex, zeroHash } from "viem"
 import { getBlock } from "viem/actions"
-import { inData, repeat } from "./bridge.ts"
-import { blockFile, call, catchUp, choose, engineAt, type Payload } from "./engine.ts"
+import { repeat } from "./bridge.ts"
+import { call, catchUp, choose, engineAt, type Payload, storeBlock } from "./engine.ts"
 
 const [url, suggestedFeeRecipient] = process.argv.slice(2)
 const engine = engineAt(url!)
@@ -26,8 +25,7 @@ await repeat(async () => {
   })
   await sleep(1_500)
   const block = await call<Payload>(engine, "engine_getPayloadV6", payloadId)
-  writeFileSync(inData("blocks/draft"), JSON.stringify(block), { flush: true })
-  renameSync(inData("blocks/draft"), inData(blockFile(number)))
+  storeBlock(number, block)
   await catchUp(engine)
   const { length } = block.executionPayload.transactions
   return length > 0 && `made block ${number}. Transactions: ${length}`
