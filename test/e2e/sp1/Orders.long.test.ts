@@ -147,6 +147,18 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
       expect(stage.events("purchase")).toEqual([])
     }))
 
+  it.live("after a prover has failed an order, only the highly available ones may bid", () =>
+    Effect.gen(function*() {
+      const stage = yield* openStage()
+      yield* startService(stage, "network")
+      const { attempt } = yield* openBuyer(stage)
+      stage.set("false-proof")
+      yield* Effect.flip(attempt(witnesses[0]))
+      yield* attempt(witnesses[0])
+      yield* attempt(witnesses[1])
+      expect(stage.events("bidders").map(({ isNarrow }) => isNarrow)).toEqual([false, true, false])
+    }))
+
   it.live("a proof that is missing for a while is not bought again, and false proofs pause the buying", () =>
     Effect.gen(function*() {
       const stage = yield* openStage()

@@ -240,7 +240,8 @@ unused::with_other_calls! {
             network_floor_price_per_pgu: TICK_SIZE.to_string(),
         })
     }
-    get_provers_by_uptime(network, _asked: GetProversByUptimeRequest) -> GetProversByUptimeResponse {
+    get_provers_by_uptime(network, asked: GetProversByUptimeRequest) -> GetProversByUptimeResponse {
+        note(json!({ "event": "bidders", "isNarrow": asked.high_availability_only }));
         network.only_auctions().map(|()| pb::GetProversByUptimeResponse { provers: vec![vec![6; 20]] })
     }
     get_nonce(network, asked: GetNonceRequest) -> GetNonceResponse {

@@ -218,10 +218,14 @@ impl Api {
         self.call(task, "tell its prices", self.rpc().get_proof_request_params(asked))
     }
 
-    /// The provers that the network calls reliable. The SDK lets only those bid.
-    pub fn bidders(&self, task: &Task) -> Result<Vec<Vec<u8>>> {
-        let asked = pb::GetProversByUptimeRequest { high_availability_only: false };
-        Ok(self.call(task, "list its provers", self.rpc().get_provers_by_uptime(asked))?.provers)
+    /// The provers that the network calls reliable. The SDK lets only those bid, and after a
+    /// failure only the highly available ones.
+    pub fn bidders(&self, task: &Task, follows_failure: bool) -> Result<Vec<Vec<u8>>> {
+        let asked = pb::GetProversByUptimeRequest { high_availability_only: follows_failure };
+        let provers =
+            self.call(task, "list its provers", self.rpc().get_provers_by_uptime(asked))?.provers;
+        // An empty list would let anyone bid.
+        if provers.is_empty() && follows_failure { self.bidders(task, false) } else { Ok(provers) }
     }
 
     /// Returns the request's id.

@@ -29,9 +29,16 @@ pub struct Order {
     pub cost: u128,
     /// Whether it is certain that the order gives no proof.
     pub is_void: bool,
+    /// Whether that is the fault of the prover that took it.
+    #[serde(default)]
+    pub has_failed: bool,
 }
 
 impl Order {
+    pub fn failed(&self) -> Self {
+        Self { has_failed: true, ..self.clone() }
+    }
+
     pub fn request(&self) -> Result<RequestProofRequest> {
         RequestProofRequest::decode(&self.signed[..]).context("a stored order is damaged")
     }
@@ -62,6 +69,11 @@ impl<'a> Journal<'a> {
 
     pub fn open_order(&self, subject: Hex<32>) -> Option<Order> {
         self.orders.iter().find(|it| it.subject.0 == subject.0 && !it.is_void).cloned()
+    }
+
+    /// Whether a prover has failed the last order. One that only found no bid does not count.
+    pub fn has_failed(&self, subject: Hex<32>) -> bool {
+        self.orders.iter().any(|it| it.subject.0 == subject.0 && it.has_failed)
     }
 
     /// Returns once the node has allowed the cost, and has stored the order.

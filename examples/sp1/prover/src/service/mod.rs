@@ -214,6 +214,7 @@ impl Purchase<'_> {
             id: vec![],
             cost: settings.in_wei(most),
             is_void: false,
+            has_failed: false,
         };
         self.journal.add(&order)?;
         self.send(order, true)
@@ -251,7 +252,7 @@ impl Purchase<'_> {
             strategy: pb::FulfillmentStrategy::Auction.into(),
             variant: pb::TransactionVariant::RequestVariant.into(),
             min_auction_period: AUCTION_PERIOD,
-            whitelist: api.bidders(task)?,
+            whitelist: api.bidders(task, self.journal.has_failed(self.subject()))?,
             public_values_hash: Some(sha256(&executed.execution.public_values).to_vec()),
             max_price_per_pgu: price.to_string(),
             base_fee: terms.base_fee,
@@ -328,10 +329,16 @@ impl Purchase<'_> {
                     return self.give_up(&order, order.cost, "it cannot execute the run");
                 }
                 (Unfulfillable | Reverted | Expired, _) => {
-                    return self.give_up(&order, without_proof, "its prover has failed or is late");
+                    let failed = order.failed();
+                    return self.give_up(
+                        &failed,
+                        without_proof,
+                        "its prover has failed or is late",
+                    );
                 }
                 _ if is_late => {
                     let cost = if is_unsold { 0 } else { order.cost };
+                    let order = if is_unsold { order } else { order.failed() };
                     return self.give_up(&order, cost, "the deadline has passed");
                 }
                 _ if is_unsold
@@ -396,7 +403,9 @@ impl Purchase<'_> {
         let made = std::panic::catch_unwind(|| bincode::deserialize(&bytes).ok()).ok().flatten();
         match made.context("it cannot be read").and_then(|made| self.wanted.accept(&made)) {
             Ok(proof) => Ok(proof),
-            Err(why) => self.give_up(&order, order.cost, &format!("its proof is false: {why:#}")),
+            Err(why) => {
+                self.give_up(&order.failed(), order.cost, &format!("its proof is false: {why:#}"))
+            }
         }
     }
 
