@@ -11,8 +11,8 @@ import { estimateBehind } from "../../src/domain/outbox/TransactionSize.ts"
 import { transactionOf } from "../../src/laboratory/ModelTransaction.ts"
 import { stubOf } from "./stub.ts"
 
-/** For a node. */
-export const lowEstimates = (l1, percent) => {
+/** For a node. Under Amsterdam, a receipt may show only 70 % as used. */
+export const lowEstimates = (l1, percent, usedPercent = 98n) => {
   const starved = new Map()
   return stubOf(l1, {
     dryRun: (call) => Effect.map(l1.dryRun(call), (gas) => gas * percent / 100n),
@@ -20,9 +20,10 @@ export const lowEstimates = (l1, percent) => {
     sign: Effect.fnUntraced(function*(call, nonce, gas, fees) {
       if (percent > 0n && gas >= (yield* l1.dryRun(call))) return yield* l1.sign(call, nonce, gas, fees)
       const signed = yield* l1.sign({ kind: "announce" }, nonce, gas, fees)
-      starved.set(signed.hash, { gasUsed: gas * 63n / 64n })
+      starved.set(signed.hash, { gasUsed: gas * usedPercent / 100n })
       return signed
     }),
+    ranOutOfGas: ({ hash }) => Effect.succeed(percent > 0n && starved.has(hash)),
     receipt: (hash) => Effect.map(l1.receipt(hash), Option.map((receipt) => ({ ...receipt, ...starved.get(hash) })))
   })
 }

@@ -31,6 +31,8 @@ export interface Attempt {
   readonly succeeded: boolean
   readonly gasUsed: bigint
   readonly gasLimit: bigint
+  /** Whether L1 has shown that it would succeed with more gas. */
+  readonly lackedGas?: boolean | undefined
   /** The margin that was wanted for it. */
   readonly margin: number
 }
@@ -55,16 +57,16 @@ export const marginFor = (lessons: Lessons, kind: string, now: number): Margin =
 }
 
 /**
- * Each call keeps back 1/64 of its gas from an inner call, so 88 % of the limit count as all of it. A revert within the
- * estimate uses 83 % at most. L1 may also refund the gas for undone storage, so a repeated revert widens from 50 % on.
+ * A provider whose estimate was wrong may also fail to show the lack of gas. Then the receipt decides: a revert within
+ * the estimate uses 83 % of the limit at most, so 88 % count as all of it, and a repeated revert widens from 50 % on.
  *
  * @param isRepeated whether L1 has also reverted the attempt before this one
  */
 export const learn = (lessons: Lessons, kind: string, attempt: Attempt, isRepeated: boolean, at: number): Lessons => {
-  const { gasLimit, gasUsed, margin, succeeded, transaction } = attempt
+  const { gasLimit, gasUsed, lackedGas = false, margin, succeeded, transaction } = attempt
   if (lessons[kind]?.transaction === transaction) return lessons
   const used = Number(gasUsed) / Number(gasLimit)
-  const outOfGas = !succeeded && used >= 0.88
+  const outOfGas = !succeeded && (lackedGas || used >= 0.88)
   const widens = outOfGas || (isRepeated && used >= 0.5)
   const withMargin = (next: number): Lessons => ({ ...lessons, [kind]: { transaction, outOfGas, margin: next, at } })
   if (!succeeded) return withMargin(widens ? Math.min(widening * margin, widestMargin) : margin)

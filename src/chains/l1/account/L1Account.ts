@@ -14,6 +14,7 @@ import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
 import { signed } from "./Signer.ts"
 import { L1Client } from "../L1Client.ts"
 import { withAccountLock } from "./AccountLock.ts"
+import { ranOutOfGas } from "../OutOfGas.ts"
 
 /** Without `to`, it creates a contract. */
 export interface Transaction {
@@ -41,6 +42,8 @@ export class L1Account extends Context.Service<L1Account, {
   readonly estimateGas: (transaction: Transaction) => Step<bigint>
   /** Whether the transaction would succeed with this gas limit. Without it, estimates are believed. */
   readonly fitsInto?: (transaction: Transaction, gas: bigint) => Effect.Effect<boolean>
+  /** Whether L1 shows that a transaction which has reverted with this limit only lacked gas. */
+  readonly ranOutOfGas?: (transaction: Transaction, gas: bigint) => Effect.Effect<boolean>
   readonly sign: (transaction: NumberedTransaction, bid: Bid) => Step<SignedTransaction>
   readonly send: (transaction: SignedTransaction) => Effect.Effect<void, TransactionRefused | L1StepFailed>
   /** Fails if L1 shows none. */
@@ -75,6 +78,7 @@ const make = ({ chainId, reader, urls }: L1Client["Service"], signer: LocalAccou
     fitsInto: (transaction, gas) => {
       return Effect.isSuccess(Effect.tryPromise(() => reader.call({ ...transaction, account: address, gas })))
     },
+    ranOutOfGas: (transaction, gas) => ranOutOfGas(reader, { ...transaction, account: address, gas }),
     sign: (transaction, { fees, gas }) =>
       Effect.mapBoth(signed(() => signer.signTransaction({ type: "eip1559", chainId, ...transaction, gas, ...fees })), {
         onFailure: ({ message }) => new L1StepFailed({ step: "signing", reason: message }),

@@ -379,7 +379,7 @@ describe("ND-3: the hot account", () => {
 
   virtual("after a transaction has run out of gas, another process signs with a wider limit", () =>
     inModel(Effect.gen(function*() {
-      const low = lowEstimates(yield* L1, 65n)
+      const low = lowEstimates(yield* L1, 65n, 70n)
       for (const key of ["1", "2"]) {
         const outbox = yield* Effect.provideService(flagging(), L1, low)
         yield* Effect.andThen(outbox.flag(key), bringForward(outbox, isFree))
