@@ -100,6 +100,11 @@ const otherChains: Check = ({ chain, chains }) => {
   return `has the chains ${quoted(chains)}. The simulation takes ${quoted([chain])}, and --chain chooses another.`
 }
 
+const outlined: Check = ({ all, rows }) => {
+  if (rows.length === all.length) return undefined
+  return `has ${counted(all.length, "row")}. The simulation uses all, and the figures about the file come from a sample.`
+}
+
 const coarseSteps: Check = ({ series }) => {
   const step = usualStep(series)
   return step < 6 * hour ? undefined : `has one fee in ${timeOf(step)}, which hides shorter spikes.`
@@ -120,4 +125,4 @@ const findingsOf = (checks: ReadonlyArray<Check>) => (file: FeeFile, run: Period
 export const feeWarnings = findingsOf([rivalFees, foreignChains, repeatedTimes, jumps, strayPeak, wrongUnit, gaps])
 
 /** What the run does not see of a sound file. */
-export const feeNotes = findingsOf([otherChains, coarseSteps, missedPeak])
+export const feeNotes = findingsOf([otherChains, outlined, coarseSteps, missedPeak])

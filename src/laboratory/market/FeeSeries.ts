@@ -15,15 +15,20 @@ export type FeeSeries = ReadonlyArray<FeeSample>
 /** The base fee, so many seconds after the start of a run. */
 export type BaseFees = (second: number) => bigint
 
-/** The fees of a series from a time in seconds since 1970 on. Outside the series, the nearest sample holds. */
-export const feesFrom = (series: FeeSeries, start: number): BaseFees => (second) => {
-  let [low, high] = [0, series.length - 1]
-  while (low < high) {
+/** The last of so many sorted places that is not too late, or else the first. */
+export const lastUpTo = (length: number, isInTime: (place: number) => boolean): number => {
+  let low = 0
+  for (let high = length - 1; low < high;) {
     const middle = (low + high + 1) >> 1
-    if (series[middle]!.at <= start + second) low = middle
+    if (isInTime(middle)) low = middle
     else high = middle - 1
   }
-  return series[low]!.baseFee
+  return low
+}
+
+/** The fees of a series from a time in seconds since 1970 on. Outside the series, the nearest sample holds. */
+export const feesFrom = (series: FeeSeries, start: number): BaseFees => (second) => {
+  return series[lastUpTo(series.length, (place) => series[place]!.at <= start + second)]!.baseFee
 }
 
 /** The start of a day like 2024-03-02 in UTC, in seconds since 1970. */

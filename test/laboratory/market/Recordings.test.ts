@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, describe, expect, it } from "vitest"
+import { FeeColumns } from "../../../src/laboratory/market/FeeColumns.ts"
 import { readFees, readProvingTimes } from "../../../src/laboratory/market/Recordings.ts"
 
 const folder = mkdtempSync(join(tmpdir(), "lignum-csv-"))
@@ -132,4 +133,17 @@ describe("proving times", () => {
     ["block,proving_ms\n1,16.000", /line 2, field proving_ms: .* may be 16 or 16000/],
     ["block,proving_ms\n1,0", /line 2, field proving_ms: expected a time from/]
   ])("are refused in %j", (content, message) => expect(timesIn(content)).rejects.toThrow(message))
+})
+
+it("refuses a file of over three million lines before it parses one", async () => {
+  await expect(feesIn(`time,base_fee_wei\n${"x,y\n".repeat(3_000_000)}`)).rejects.toThrow("over 3,000,000 lines")
+})
+
+it("of a long recording, the checks get an outline with its peak, and the simulation gets every fee", () => {
+  const read = new FeeColumns()
+  for (let row = 300_000; row > 0; row--) read.add(12 * row, row === 1_001 ? 1e15 : row)
+  const all = read.sorted(() => true)
+  expect(all.outline.length).toBeLessThan(100_003)
+  expect(all.outline.filter(({ baseFee }) => baseFee === 10n ** 15n)).toHaveLength(1)
+  expect([-100, 0, 11, 12, 24, 1e9].map(all.from(24))).toEqual([1n, 2n, 2n, 3n, 4n, 300_000n])
 })

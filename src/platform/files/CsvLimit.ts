@@ -1,0 +1,21 @@
+/**
+ * Bounds the time and the memory that a CSV file can take.
+ */
+import { createReadStream, statSync } from "node:fs"
+
+/** A year has 2,628,000 of L1's blocks. */
+export const mostLines = 3_000_000
+
+export const tooManyLines = `it has over ${mostLines.toLocaleString("en")} lines: keep the days that you need, or one row a minute`
+
+/** Counting is a hundred times as fast as parsing. A pipe can be read only once, so it counts as short. */
+export const hasTooManyLines = async (path: string): Promise<boolean> => {
+  const stats = statSync(path)
+  if (!stats.isFile() || stats.size <= mostLines) return false
+  let lines = 0
+  for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
+    for (let at = chunk.indexOf(0x0a); at >= 0; at = chunk.indexOf(0x0a, at + 1)) lines++
+    if (lines > mostLines) return true
+  }
+  return false
+}
