@@ -13,6 +13,9 @@ import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { assertDoing } from "../../prover/roles/activity.ts"
 import { pass, virtual } from "./virtual.ts"
 import { assertSound, creditsOf, deedsOf, hour, minute, redundancyOf, said, until, worldOf } from "./world.ts"
+import { estimateBehind } from "../../../src/domain/outbox/TransactionSize.ts"
+import { transactionOf } from "../../../src/laboratory/ModelTransaction.ts"
+import { stubOf } from "../../support/stub.ts"
 
 const { redundancyWindow } = defaultParameters
 const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
@@ -99,6 +102,21 @@ describe("RW-4: the holder's redundant proof", () => {
       yield* assertSound(first)
       yield* assertSound(second)
     }).pipe(Effect.provide(worldOf("over", options))))
+
+  virtual("is given up when its window closes, even if the provider says that it would still succeed", () =>
+    Effect.gen(function*() {
+      const provider = (l1) => stubOf(l1, { dryRunSigned: ({ raw }) => Effect.succeed(estimateBehind(transactionOf(raw).gas)) })
+      const settling = { blocksPerUpdate: 2 }
+      const first = yield* makeOperator({ name: "alice", account: alice, settling })
+      const second = yield* makeOperator({ name: "bob", account: bob, settling, provider, proofs: { blockTime: () => Duration.minutes(30) } })
+      yield* Effect.all([first.start, second.start, Ref.set(second.line.loses, true)])
+      yield* until("the update", Effect.map(said("StateUpdated"), (all) => all.length === 1))
+      const [opened] = yield* said("RedundancyOpened")
+      yield* waitsUntil(opened.time + redundancyWindow + minute)
+      yield* Ref.set(second.line.loses, false)
+      yield* pass(10 * minute)
+      assert.deepStrictEqual(yield* deedsOf(bob), ["nothing"])
+    }).pipe(Effect.provide(worldOf("expired", { ...options, chain: { ...options.chain, emptyBlocks: Duration.seconds(30) } }))))
 
   virtual("earns only the blocks that others were paid for, where some of the leaves were the holder's", () =>
     Effect.gen(function*() {
