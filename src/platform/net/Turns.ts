@@ -10,8 +10,12 @@ import { HttpRouter } from "effect/http"
 /** Node accepts one connection in each round of its event loop. A burst of them must not take a page for each. */
 const roundsPerPage = 16
 
+/** @param rounds of the event loop for each turn, while others wait */
 const queueOf = (rounds: number): Effect.Effect<void> => {
-  return Semaphore.makeUnsafe(1).withPermit(Effect.replicateEffect(Effect.yieldNow, rounds, { discard: true }))
+  const head = Semaphore.makeUnsafe(1)
+  let queued = 0
+  const pause = Effect.suspend(() => Effect.replicateEffect(Effect.yieldNow, queued > 1 ? rounds : 1, { discard: true }))
+  return Effect.acquireUseRelease(Effect.sync(() => queued++), () => head.withPermit(pause), () => Effect.sync(() => queued--))
 }
 
 /** For each page that a stream sends to a reader that is behind. */
