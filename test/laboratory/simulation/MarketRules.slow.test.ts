@@ -227,7 +227,7 @@ describe("a rollup with all market rules", () => {
       yield* Ref.set(chain.gasPrice, 11n * gwei)
       assert.isEmpty(yield* alarmsAfter(2 * minute))
       yield* assertSound(node)
-      assert.deepStrictEqual(node.codes, new Set(["SettlementFundLow"]))
+      assert.deepStrictEqual(node.codes, new Set(["SettlementFundLow", "SettlingLate"]))
     }).pipe(Effect.provide(world("fund", { settlementFund: ether / 80n }))))
 
   virtual("RW-11: a node asks for no deposit once L1 has no verifier, as after a wind-down", () =>
@@ -340,7 +340,8 @@ describe("a rollup with all market rules", () => {
       for (const node of nodes) {
         assert.deepStrictEqual((yield* deedsOf(node.account)).filter((deed) => !/^(update to \d+|claim|petition)$/.test(deed)), ["flag", "flag"])
         yield* assertSound(node)
-        assert.deepStrictEqual(node.codes, new Set())
+        // Blocks wait through two raises.
+        assert.includeMembers(["SettlingLate"], [...node.codes])
       }
     }).pipe(Effect.provide(world("shock", { provers: accounts.slice(0, 2) }))))
 })

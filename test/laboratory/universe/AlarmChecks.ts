@@ -24,6 +24,9 @@ export interface Moment {
   readonly stallsSince: number
   /** When the last such wait of a minute or more has ended. */
   readonly stalledUntil: number
+  /** Since when, and until when, some checkpoint has waited on L1 for longer than the node's target. */
+  readonly lateSince: number
+  readonly lateAt: number
 }
 
 const minute = 60
@@ -86,7 +89,7 @@ export const followsFromLimits = (plan: Plan, prover: number, code: ConditionCod
   return code === "LossAllowanceLow" ? allowance < 100 : funds !== undefined && ["AccountLow", "AccountEmpty"].includes(code)
 }
 
-const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { cause }: Alarm): boolean => {
+const hasCause = ({ lateAt, now, plan, prover, stalledUntil, stallsSince }: Moment, { cause }: Alarm): boolean => {
   const recently = ({ by, lingers }: Explanation) =>
     plan.faults.some((fault) =>
       hits(fault, prover) && by.some((kind) => isOfKind(fault, kind)) && fault.at <= now &&
@@ -94,6 +97,9 @@ const hasCause = ({ now, plan, prover, stalledUntil, stallsSince }: Moment, { ca
     )
   if (followsFromLimits(plan, prover, cause._tag)) return true
   if (cause._tag === "ProofBudgetSpent") return plan.provers[prover]!.budget !== undefined
+  if (cause._tag === "SettlingLate") {
+    return now - lateAt <= minute || recently({ by: ["Provider", "DiskFull"], lingers: 3 * minute })
+  }
   if (cause._tag === "SettlingStalled") {
     const stalls = now - stallsSince >= minute || now - stalledUntil <= minute
     // A node without L1's news cannot know that the tip has moved.
@@ -158,6 +164,13 @@ export const silentStall = (moment: Moment): string | undefined => {
   const places = Array.from({ length: plan.provers[prover]!.providers }, (_, place) => place)
   const areAllAway = places.every((place) => away.some(({ providers }) => providers.includes(place)))
   return areAllAway ? "all L1 providers have been away for two minutes" : undefined
+}
+
+/** Finds a wait beyond the target without an alarm. Unlike a stall, such a wait goes on through small updates. */
+export const silentWait = ({ alarmedUntil, alarms, lateSince, now, runsSince }: Moment): string | undefined => {
+  // A node needs a moment to read L1, and its own outage of L1 needs two minutes to become an alarm.
+  const isSilent = alarms.length === 0 && now - Math.max(lateSince, runsSince, alarmedUntil) > 3 * minute
+  return isSilent ? `a checkpoint has been late since second ${lateSince}` : undefined
 }
 
 /** The alarms that name the part at fault. The first row that fits a fault counts. */

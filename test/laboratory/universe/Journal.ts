@@ -74,15 +74,21 @@ export type Invariant =
   /**
    * If settlement stops, an alarm gives the cause.
    *
-   * Rollup: `watch` raises `SettlementOverdue` while a healthy validator has a block that is past twice the latency
-   * target. If that validator has had a fault, `watch` at least does not say "all is well".
-   *
    * Cluster: settlement does not stop for ten minutes while all alarms are warnings.
    */
   | "silent stall"
+  /**
+   * No checkpoint waits beyond a node's target while that node has no alarm, however many small updates come.
+   *
+   * Rollup: `watch` does not say "all is well" while a validator has a block that is past the latency target. At twice
+   * the target, it raises `SettlementOverdue`, unless that validator has had a fault.
+   */
+  | "silent wait"
+  /** No loop runs without time passing. */
+  | "busy loop"
   /** A fault explains each alarm, and the alarm ends soon after the fault. */
   | "alarm without cause"
-  /** No role fails by itself, and no loop spins. */
+  /** No role fails by itself. */
   | "defect"
 
 export interface Violation {

@@ -2,12 +2,12 @@
  * Watches a run: writes L1's blocks into the journal, and checks the invariants that must hold at
  * every moment.
  */
-import { Effect, type Scope, Stream } from "effect"
+import { Duration, Effect, type Scope, Stream } from "effect"
 import { sumOf } from "../../../src/domain/Amount.ts"
 import { isLive } from "../../../src/domain/contracts/Registry.ts"
 import { type ModelBlock, ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import type { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
-import { alarmWithoutCause, needlessStall, silentStall, unnamedFault } from "./AlarmChecks.ts"
+import { alarmWithoutCause, needlessStall, silentStall, silentWait, unnamedFault } from "./AlarmChecks.ts"
 import { workInProgress } from "./Calm.ts"
 import { beyondLimits, budgetOf, doneTwice, lostMoney } from "./ChainChecks.ts"
 import { lostOnProofs, lostOnUpdate, ranDry } from "./Economy.ts"
@@ -16,9 +16,9 @@ import type { Node, Run } from "./Node.ts"
 import { boughtTooFar } from "./Stranded.ts"
 import { differencesOf, isCalm, ownTransactions } from "./Truth.ts"
 
-/** Whether L1 has a live checkpoint beyond its tip. */
-const checkpointWaits = ({ state: { registry, tip } }: ModelBlock): boolean =>
-  [...registry.records].some(([id, { number }]) => number > tip.number && isLive(registry, id))
+/** L1's times of the live checkpoints beyond its tip. */
+const waitingSince = ({ state: { registry, tip } }: ModelBlock): ReadonlyArray<bigint> =>
+  [...registry.records].flatMap(([id, { number, registeredAt }]) => number > tip.number && isLive(registry, id) ? [registeredAt] : [])
 
 /** The defects that the faults `Crash` and `LedgerBreaks` end a role with. */
 const injectedDefect = /it was made to fail|the stream of blocks broke/
@@ -37,6 +37,8 @@ class Monitor {
   #stall: { readonly tip: string; readonly since: number } | undefined
   #highestTip = 0
   #stalledUntil = -Infinity
+  #lateSince = Infinity
+  #lateAt = -Infinity
   #wrongStatus: ReadonlyArray<string> = []
 
   constructor(run: Run, nodes: ReadonlyArray<Node>) {
@@ -59,7 +61,9 @@ class Monitor {
     if (warning !== undefined && warning.second < firstFault && !plan.provers.some(({ funds }) => funds)) {
       this.#report("alarm without cause", warning.text, "before any fault")
     }
-    const stall = { stallsSince: this.#stall?.since ?? Infinity, stalledUntil: this.#stalledUntil }
+    this.#noteLateness(yield* (yield* ModelChain).head)
+    const late = { lateSince: this.#lateSince, lateAt: this.#lateAt }
+    const stall = { stallsSince: this.#stall?.since ?? Infinity, stalledUntil: this.#stalledUntil, ...late }
     for (const { alarmedUntil, alarms, script, name, prover, roleFailures, runsSince } of this.#nodes) {
       if (runsSince > now) continue
       const hasProven = entries.some(({ facts, node, second }) => {
@@ -75,6 +79,7 @@ class Monitor {
       this.#report("alarm without cause", alarmWithoutCause({ ...moment, alarms: unexplained }), name)
       // A scenario has exact times of its own.
       if (plan.scenario === undefined) this.#report("silent stall", silentStall(moment), name)
+      this.#report("silent wait", silentWait(moment), name)
       this.#report("silent stall", unnamedFault(moment), name)
       this.#report("progress", needlessStall(moment), name)
       this.#report("defect", (yield* roleFailures).find(isDefect), name)
@@ -121,6 +126,15 @@ class Monitor {
     }
   }
 
+  /** The runs' `targetLag` is shorter than any node's patience with its ten minutes. */
+  #noteLateness(head: ModelBlock): void {
+    const { now } = this.#run.journal
+    const target = Duration.toSeconds(Duration.fromInputUnsafe(this.#nodes[0]!.settings.patience)) + 600
+    const isLate = waitingSince(head).some((since) => Number(head.timestamp - since) > target)
+    this.#lateSince = isLate ? Math.min(this.#lateSince, now) : Infinity
+    if (isLate) this.#lateAt = now
+  }
+
   #hearTip(head: ModelBlock): void {
     const { now } = this.#run.journal
     const tip = head.state.tip.hash
@@ -129,7 +143,7 @@ class Monitor {
     // A revert takes the checkpoints away, and does not end the stall.
     if (this.#stall?.tip === tip) return
     if (this.#stall !== undefined && now - this.#stall.since >= 60) this.#stalledUntil = now
-    this.#stall = checkpointWaits(head) ? { tip, since: now } : undefined
+    this.#stall = waitingSince(head).length > 0 ? { tip, since: now } : undefined
   }
 }
 

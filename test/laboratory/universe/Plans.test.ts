@@ -2,7 +2,7 @@
 import { assert, describe, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { Alarm } from "../../../src/domain/Alarm.ts"
-import { alarmWithoutCause, silentStall } from "./AlarmChecks.ts"
+import { alarmWithoutCause, silentStall, silentWait } from "./AlarmChecks.ts"
 import { Fault, ledgerFaults, Plan, proverFaults, providerFaults } from "./Plan.ts"
 import { planOf } from "./RandomPlan.ts"
 import { plansOf } from "./scenarios/ScenarioPlans.ts"
@@ -78,6 +78,12 @@ describe("alarms", () => {
     assert.isString(alarmWithoutCause({ ...calm, alarms, now: 200 }))
     assert.isUndefined(alarmWithoutCause({ ...calm, plan: planWith(outage), alarms, now: 200 }))
     assert.isString(alarmWithoutCause({ ...calm, plan: planWith(outage), alarms, now: 900 }))
+  })
+
+  test("a late checkpoint needs an alarm, even while the tip moves", () => {
+    const late = { ...calm, lateSince: 1_000, now: 1_200 }
+    assert.isString(silentWait(late))
+    assert.isUndefined(silentWait({ ...late, alarms }))
   })
 
   test("a long stall needs an alarm of each node that has seen all of it", () => {

@@ -97,7 +97,7 @@ export const watchRollup = Effect.fnUntraced(function*(world: World, validators:
       const isExact = !hasHad("Source", validator) && !hasHad("Folder", validator)
       if (isExact && waited > 2 * target + slack ? wasOverdue : verdict.level !== "well") continue
       const known = `${validator.name} has had an unsettled block for ${Math.round(waited)} s`
-      journal.violate("silent stall", `${known}, and watch says "${verdict.text}"`)
+      journal.violate("silent wait", `${known}, and watch says "${verdict.text}"`)
     }
   }
 }, Effect.provide(Logger.layer([])))
