@@ -594,6 +594,22 @@ groups:
           summary: "The poster has paid `l1.dailyPayments` in 24 hours. Checkpoints go on, and it pays the rest later."
           description: "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments` in rollup.json, and restart the poster. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumInputsSetAside
+        expr: "lignum_condition{code=\"InputsSetAside\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "In the last 24 hours, a sequencer has set aside inputs that alone exceed `blockGas`. Its blocks go on."
+          description: "The table `set_aside` of ledger.db keeps them, and no block executes them. Let your program refuse such inputs before it calls `submit`."
+          runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumNoBlockFits
+        expr: "lignum_condition{code=\"NoBlockFits\"} == 1"
+        labels:
+          severity: blocking
+        annotations:
+          summary: "Each block that a sequencer's `execute` returns exceeds `blockGas`, and no single input is to blame."
+          description: "Let `execute` return a smaller block, or raise `blockGas` in rollup.json and run `lignum deploy`."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumPostingPaused
         expr: "lignum_condition{code=\"PostingPaused\"} == 1"
         labels:
@@ -744,7 +760,7 @@ groups:
           severity: warning
         annotations:
           summary: "A validator's node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness."
-          description: "Update it to geth 1.17.2 or newer. Until then, a new validator asks for witnesses only with `--unsafe-witnesses`."
+          description: "Update it to geth 1.17.2 or newer. Until then, a new validator asks it for no witness."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSourceUnfit
         expr: "lignum_condition{code=\"SourceUnfit\"} == 1"

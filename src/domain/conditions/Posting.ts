@@ -2,6 +2,7 @@
  * Conditions of the program that posts a rollup's checkpoints and pays for its blocks.
  */
 import { Schema } from "effect"
+import { countOf } from "../CountText.ts"
 import { ether, exactEther } from "../Ether.ts"
 import { kind } from "./Kind.ts"
 
@@ -27,6 +28,22 @@ export const postingConditions = {
     cure: () =>
       "If no validator raises `CheckpointDiffers` or `SourceForked`, the fees are true: raise `l1.dailyPayments` in rollup.json, " +
       "and restart the poster. Otherwise a thief has invented them: follow \"Recover from stolen keys\" in docs/rollup/decisions.md."
+  }),
+  InputsSetAside: kind({
+    severity: "warning",
+    meaning: "In the last 24 hours, a sequencer has set aside inputs that alone exceed `blockGas`. Its blocks go on.",
+    facts: { count: Schema.Int, blockGas: Schema.BigIntFromString },
+    message: ({ blockGas, count }) => `the sequencer has set aside ${countOf(count, "input")} with more prover gas than \`blockGas\`, ${blockGas}`,
+    cure: () =>
+      "The table `set_aside` of ledger.db keeps them, and no block executes them. " +
+      "Let your program refuse such inputs before it calls `submit`."
+  }),
+  NoBlockFits: kind({
+    severity: "blocking",
+    meaning: "Each block that a sequencer's `execute` returns exceeds `blockGas`, and no single input is to blame.",
+    facts: { gas: Schema.BigIntFromString, blockGas: Schema.BigIntFromString },
+    message: ({ blockGas, gas }) => `the smallest next block has ${gas} prover gas, and \`blockGas\` is ${blockGas}`,
+    cure: () => "Let `execute` return a smaller block, or raise `blockGas` in rollup.json and run `lignum deploy`."
   }),
   PostingPaused: kind({
     severity: "warning",

@@ -239,9 +239,7 @@ export const validatingConditions = {
     meaning: "A validator's node is geth 1.16.4 to 1.17.1, which may refuse all blocks after a request for a witness.",
     facts: { client: Schema.String },
     message: ({ client }) => `a request for a witness can halt the chain's node, ${client}`,
-    cure: () =>
-      "Update it to geth 1.17.2 or newer. Until then, a new validator asks for witnesses only with " +
-      "`--unsafe-witnesses`."
+    cure: () => "Update it to geth 1.17.2 or newer. Until then, a new validator asks it for no witness."
   }),
   SourceUnfit: kind({
     severity: "warning",

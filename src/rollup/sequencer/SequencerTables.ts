@@ -29,6 +29,11 @@ const migrations = Migrator.fromRecord({
     // `number` is the block that used an input up. Inputs of dropped blocks wait again, in their old places.
     yield* sql`CREATE TABLE input (position INTEGER PRIMARY KEY AUTOINCREMENT, input TEXT NOT NULL, number INTEGER)`
     yield* sql`CREATE INDEX input_number ON input (number, position)`
+  }),
+  "2_set_aside": Effect.gen(function*() {
+    const sql = yield* SqlClient.SqlClient
+    yield* sql`CREATE TABLE set_aside (position INTEGER PRIMARY KEY, input TEXT NOT NULL, gas TEXT NOT NULL, at INTEGER NOT NULL)`
+    yield* sql`CREATE INDEX set_aside_at ON set_aside (at)`
   })
 })
 
@@ -70,6 +75,13 @@ export const openSequencerTables = Effect.fnUntraced(function*<State, Input>(typ
       yield* putState(number, after)
       yield* sql`UPDATE input SET number = ${number} WHERE number IS NULL AND position <= ${used.at(-1)?.position ?? 0}`
     }),
+    /** Moves a waiting input to the table of those that fit no block. */
+    setAside: ({ position }: WaitingInput<Input>, gas: bigint, at: number) =>
+      sql.withTransaction(Effect.gen(function*() {
+        yield* sql`INSERT INTO set_aside SELECT position, input, ${String(gas)}, ${at} FROM input WHERE position = ${position}`
+        yield* sql`DELETE FROM input WHERE position = ${position}`
+      })),
+    countSetAside: (since: number) => Effect.map(sql<{ count: number }>`SELECT count(*) AS count FROM set_aside WHERE at > ${since}`, ([row]) => row!.count),
     /** Forgets what a revert can no longer bring back. */
     forgetBefore: Effect.fnUntraced(function*(number: number) {
       yield* sql`DELETE FROM state WHERE number < ${number}`
