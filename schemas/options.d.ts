@@ -381,7 +381,7 @@ export type RollupFields = {
     readonly targetLag?: string | Duration.Duration
     /** Time in which the bonus grows to its cap. Default: "12 hours". */
     readonly bonusRamp?: string | Duration.Duration
-    /** The voting period: how often price votes move the price. A `market` changes the default. Default: "15 minutes". */
+    /** The voting period: how often price votes move the price. Default: 10 minutes, or 15 without a fund. Default: "15 minutes". */
     readonly signalEpoch?: string | Duration.Duration
     /** Time in which a prover's reputation halves. Default: "7 days". */
     readonly reputationHalfLife?: string | Duration.Duration
@@ -389,23 +389,23 @@ export type RollupFields = {
     readonly designation?: "open" | "preferred" | "exclusive"
     /** The most that the reserve pays a prover for settling in its turn. Default: "10000000000000000 wei". */
     readonly fallbackBounty?: string | bigint
-    /** The largest bonus of one block. Default: "1000000000000000 wei". */
+    /** The largest bonus of one block. Default: a tenth of a full block's fees at the floor. Default: "1000000000000000 wei". */
     readonly bonusCap?: string | bigint
-    /** Gas for each block that its pot refunds to the update's sender. 0 with a `market`. Default: 60000. */
+    /** Gas for each block that its pot refunds to the update's sender. Default: 0, or 60,000 without a fund. Default: 60000. */
     readonly submissionGas?: number | bigint
-    /** What a prover deposits to get turns, and to book led runs. Default: "1000000000000000000 wei". */
+    /** What a prover deposits to get turns, and to book led runs. Default: 1 ETH, or a week's prover fees if that is more and runs are led. On a testnet, 0.01 ETH. Default: "1000000000000000000 wei". */
     readonly bond?: string | bigint
-    /** Updates that a prover must have been paid for before it may vote. Default: 3. */
+    /** Updates that a prover must have been paid for before it may vote. Default: 1, or 3 in an open race. Default: 3. */
     readonly minUpdates?: number
     /** Part of all reputation whose votes raise the price. Default: "33.33 %". */
     readonly signalQuorum?: string
     /** Part of all reputation that one price vote weighs at most. Default: "20 %". */
     readonly signalCap?: string
-    /** The price's factor after a voting period with a quorum. Default: 1.25. */
+    /** The price's factor after a voting period with a quorum. Default: 1.6. Default: 1.25. */
     readonly signalStep?: number
     /** The most that price votes multiply the price by. Default: 8. */
     readonly signalMax?: number
-    /** The price's factor after a voting period without a quorum. A `market` changes the default. Default: 0.9. */
+    /** The price's factor after a voting period without a quorum. Default: 0.99, or 0.9 without a fund or with a stated `signalMax`. Default: 0.9. */
     readonly signalDecay?: number
     /** How a block's pot is split. */
     readonly shares?: {
@@ -421,23 +421,23 @@ export type RollupFields = {
       readonly reserve: string
     }
   }
-  /** What the deployment fills the protocol reserve up to, for bounties and bonuses. Default: one `fallbackBounty`. */
+  /** What the deployment fills the protocol reserve up to, for bounties and bonuses. Default: one `fallbackBounty`, and the highest bonuses of one update. */
   readonly reserve?: string | bigint
   readonly price?: {
-    /** The lowest price of a unit of prover gas. Default: "20000000000 wei". */
+    /** The lowest price of a unit of prover gas. Except on a development chain, it is required with a `source`, and with a `blockGas` above 500,000. Default: "20000000000 wei". */
     readonly floor?: string | bigint
-    /** Whether overdue blocks raise the price, which pays provers to stall. Default: false. */
+    /** Whether overdue blocks raise the price. That pays provers to stall, so a new rollup cannot have it. Default: false. */
     readonly backlog?: boolean
     /** Whether blocks that are more than half full raise the price. Default: only without a `source`. */
     readonly demand?: boolean
-    /** The highest price of a unit of prover gas. `configure` writes four times the floor. Default: no limit. */
+    /** The highest price of a unit of prover gas. Default: four times the floor. */
     readonly ceiling?: string | bigint
     /** The prover fees of 24 hours above which the poster raises an alarm. It changes no header. */
     readonly dailyLimit?: string | bigint
   }
-  /** The settlement fund and the other rules for expensive gas. Without this section, they are off. */
+  /** The settlement fund and the other rules for expensive gas. "none" turns them off. */
   readonly market?: {
-    /** The highest L1 base fee at which the settlement fund refunds the provers' gas in full. */
+    /** The highest L1 base fee at which the settlement fund refunds the provers' gas in full. Default: 100 gwei, or 20 gwei on a testnet. */
     readonly highestBaseFee: string | bigint
     /** The gas of an update in an open race. Led runs add a booking's. Default: `lignum deploy` measures it on L1. */
     readonly gas?: {
@@ -453,7 +453,7 @@ export type RollupFields = {
       /** Gas for each block. Default: 0. */
       readonly block?: number
     }
-    /** Set the refund for this fork of L1 before it activates, at the next deployment or upgrade. Default: L1's present fork. */
+    /** Set the refund for this fork of L1 before it activates, at the next deployment or upgrade. Default: Amsterdam on Ethereum and its testnets, and otherwise L1's present fork. */
     readonly fork?: "Amsterdam"
     /** What the settlement fund holds beyond the cost of the blocks that wait. Default: two updates at the highest fee. */
     readonly advance?: string | bigint
@@ -461,20 +461,20 @@ export type RollupFields = {
     readonly minPot?: string | bigint
     /** Whether the reward for a redundant proof, if no one earns it, is added to the next such reward. Default: true. */
     readonly rollover?: boolean
-    /** Whether a block's prover fees go only to the prover that it is assigned to. Prefer `ledRuns`. Default: false. */
+    /** Whether a block's prover fees go only to the prover that it is assigned to. A new rollup cannot have this. Default: false. */
     readonly assignedBlocks?: boolean
-    /** Whether provers book runs of blocks, each of which its leader may settle first. Default: false. */
+    /** Whether provers book runs of blocks, each of which its leader may settle first. Default: true. */
     readonly ledRuns?: boolean
-    /** How long provers wait after a checkpoint for a full update. With `ledRuns`, stating it lets runs grow with `settleWithin`, and `configure` does so. Default: 1.25 times the time of an update's blocks. */
+    /** How long provers wait after a checkpoint for a full update. Default: for led runs whose size follows from `settleWithin`, the time that takes the least L1 gas. Otherwise 1.25 times the time of an update's blocks. */
     readonly patience?: string | Duration.Duration
     /** With `ledRuns`, how long only the leader may settle its run. Default: 1.5 times the provers' patience. */
     readonly leadTime?: string | Duration.Duration
-    /** With `ledRuns`, a node books runs only if it proves a usual block within this time, or nearly as fast as the fastest prover. `configure` writes it. Default: a node books at any speed. */
+    /** With `ledRuns`, a node books runs only if it proves a usual block within this time, or nearly as fast as the fastest prover. Default: about three times the planned time, if the traffic of a `source` is known. */
     readonly leaderProofTime?: string | Duration.Duration
-    /** How long blocks must wait before price votes count. For led runs, `configure` writes a longer time. Default: the patience plus 2 minutes, or `leadTime` plus 4 minutes, and at least 10 minutes. */
+    /** How long blocks must wait before price votes count. Default: the time in which rivals can settle a run that its leader holds back. In an open race, the patience plus 2 minutes, and at least 10 minutes. */
     readonly signalIdle?: string | Duration.Duration
   }
-  /** With a `source`: the highest settlement latency of a final block, at most a day. The sizes that are left out follow from it. */
+  /** With a `source`: the highest settlement latency of a final block, at most a day. The sizes that are left out follow from it. Default: 1 hour, unless the file states the sizes. */
   readonly settleWithin?: string | Duration.Duration
   /** Prover gas of a full block. A half-full block leaves the price unchanged. */
   readonly blockGas?: number | bigint
@@ -482,7 +482,7 @@ export type RollupFields = {
   readonly blockTime?: string | Duration.Duration
   /** Blocks between checkpoints: at most 2,048 and, except with Groth16, at most `settling.maxBlocks` plus the manifest's `maxHeaders`. */
   readonly checkpointInterval?: number
-  /** The size of the provers' updates. State both fields or neither. Default: 8 and 16 blocks, or derived with a `market`. */
+  /** The size of the provers' updates. State both fields or neither. Default: derived, or 8 and 16 blocks without a fund. */
   readonly settling?: {
     /** The usual blocks of an update. */
     readonly blocksPerUpdate: number

@@ -66,7 +66,7 @@ export const serveChain = async (seed: number, kzgOf: KzgGas = () => 0): Promise
 export const rollupJson = {
   source: { kind: "evm" },
   proofSystems: [{ keys: "keys" }],
-  market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 } },
+  market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ledRuns: false },
   price: { floor: "0.001 gwei" },
   settleWithin: "1 hour"
 }

@@ -17,6 +17,7 @@ import { accountOf } from "../chain/Network.ts"
 import { lignum, Programs, until } from "../chain/Programs.ts"
 import { writeStandIn } from "../rig/StandIn.ts"
 import { type ChainShape, MockNode } from "./MockNode.ts"
+import { withStatedMarket } from "../rig/statedMarket.ts"
 
 export interface Download {
   readonly validator: number
@@ -102,7 +103,7 @@ export class Committee {
       blockGas: batchGas,
       blockTime: "1 minute",
       checkpointInterval: 10,
-      ...fields
+      ...withStatedMarket(fields)
     })
     await Promise.all([node.listen(), until("L1", () => clientOf(l1).getChainId())])
     await programs.run(lignum(`deploy --source ${node.url}`))

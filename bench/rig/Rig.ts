@@ -31,6 +31,7 @@ import { readSettlements, type Settlements } from "./Settlements.ts"
 import { type LoggedRequest, readRequests, type StandInOptions, writeStandIn } from "./StandIn.ts"
 import { startLedger, type SyntheticLedger } from "./SyntheticLedger.ts"
 import * as Waiting from "../../test/support/until.ts"
+import { withStatedMarket } from "./statedMarket.ts"
 
 export interface RigOptions {
   /** The path of a key folder, or the settings of the stand-in prover, which is the default. */
@@ -98,7 +99,7 @@ const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, { cha
   yield* writePrivateFile(join(folder, "rollup.key"), l1Account(0).privateKey)
   yield* writeJson(
     path,
-    complete(fields, {
+    complete(withStatedMarket(fields), {
       l1: { url, chainId, keyFile: "rollup.key" },
       genesis: { stateRoot: toHex32(0n) },
       validators: [{ publicKey: rigValidator.publicKey, possession: provePossession(rigValidator) }],

@@ -1,7 +1,7 @@
 /**
  * `join.json`: a rollup's team writes it, and its provers read it.
  */
-import { Effect, Schema, SchemaGetter } from "effect"
+import { Effect, Schema, SchemaGetter, Struct } from "effect"
 import { ProverGas } from "../domain/Amount.ts"
 import { ProtocolParameters } from "../domain/contracts/ProtocolParameters.ts"
 import { defaulting } from "../domain/Defaulting.ts"
@@ -86,7 +86,7 @@ export const defaultConfirmations = 3
  * `join.json`: what all provers of a rollup have in common. It contains the fields of an addresses file, so that it can be used as one.
  */
 export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
-  ...Deployment.fields,
+  ...Struct.omit(Deployment.fields, ["values"]),
   rollup: RollupConfig,
   /** The existing chain that the rollup settles, and where its validators answer. Absent if a sequencer makes the blocks. */
   source: Schema.optionalKey(DeployedSource),

@@ -15,7 +15,7 @@ import { typedFlag } from "./support/typedFlag.ts"
 import { variablesBeside, warnOfIgnored } from "./support/ignoredVariables.ts"
 import { readDocument } from "../platform/config/ConfigurationFile.ts"
 import { valueAt } from "../platform/config/ConfigurationFields.ts"
-import { statedIn } from "../rollup/config/readRollupFile.ts"
+import { statedIn } from "../rollup/config/Stated.ts"
 
 /** The variable only stands in for a missing `l1.url`. */
 const warnOfUnread = Effect.fnUntraced(function*(config: string) {

@@ -1,6 +1,7 @@
 /**
  * What the market needs to know of the proof systems that lignum brings.
  */
+import { hasRealMoney } from "./DevelopmentChain.ts"
 import type { ProofSystemId } from "./Proof.ts"
 
 export interface SystemLimits {
@@ -14,7 +15,7 @@ export interface SystemLimits {
 
 /**
  * With UltraHonk, the rewards and not the proof limit how many blocks L1 can settle in one transaction. A deployment's
- * market rules follow from these limits, so a change needs a new edition in `rollup/config/Defaults.ts`.
+ * market rules follow from these limits, so a change must leave deployed rollups with their values.
  */
 export const builtInSystems: Readonly<Record<"groth16" | "ultrahonk", SystemLimits>> = {
   groth16: { id: "groth16", merges: false, maxBlocks: 64 },
@@ -23,3 +24,11 @@ export const builtInSystems: Readonly<Record<"groth16" | "ultrahonk", SystemLimi
 
 /** The most headers between an update's last block and its checkpoint, with UltraHonk's usual keys (ST-2). */
 export const usualHonkHeaders = 256
+
+export const barretenbergFault = "UltraHonk uses Barretenberg 5.0.0, whose verifier has a published fault"
+
+/** No release of Barretenberg with the fix can be installed from npm. */
+export const whyNotUltraHonk = (system: string, chainId: number): string | undefined => {
+  if (system !== builtInSystems.ultrahonk.id || !hasRealMoney(chainId)) return undefined
+  return `${barretenbergFault}, so it is only for test chains. Choose another proof system: see SECURITY.md`
+}

@@ -13,3 +13,5 @@ const publicTestnets: ReadonlyArray<number> = [11_155_111, 560_048]
 
 /** Whether a chain is one of Ethereum's public testnets, which are the only public chains that take mock proofs. */
 export const isPublicTestnet = (chainId: number): boolean => publicTestnets.includes(chainId)
+
+export const hasRealMoney = (chainId: number): boolean => !isDevelopmentChain(chainId) && !isPublicTestnet(chainId)

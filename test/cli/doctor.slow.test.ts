@@ -181,7 +181,11 @@ describe("lignum doctor", () => {
             plant: () => set("proving.command", "no-such-prover"),
             cure: [/remove the external prover from the configuration/, () => set("proving.command")]
           },
-          { code: "GasTooDear", plant: () => set("settling.maxFeePerGas", "1 wei"), cure: [/raise settling\.maxFeePerGas/, () => set("settling.maxFeePerGas")] },
+          {
+            code: "GasTooDear",
+            plant: () => set("settling.maxFeePerGas", "1 wei"),
+            cure: [/raise settling\.maxFeePerGas/, () => set("settling.maxFeePerGas")]
+          },
           { code: "BudgetSpent", plant: () => set("settling.dailyBudget", "1 wei"), cure: [/raise settling\.dailyBudget/, () => set("settling.dailyBudget")] },
           { code: "FileUnusable", plant: () => set("data", "join.json/data"), cure: [/name another file in the configuration/, () => set("data", "my data")] },
           {

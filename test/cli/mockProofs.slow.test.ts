@@ -33,7 +33,9 @@ const onChain = (chainId, test) =>
     const source = `command:${process.execPath}\t${import.meta.dirname}/../rollup/validator/chain.mjs\t${folder}/chain.json`
     writeFileSync("chain.json", JSON.stringify({ final: 300 }))
     const configure = async (flags = "") => {
-      const ended = await run(`configure a.json --price 1000gwei --l1 ${url} --source ${source} --keys mock ${flags}`.trim())
+      const ended = await run(
+        `configure a.json --price 1gwei --governor none --traffic 100gas\tevery\t6s --l1 ${url} --source ${source} --keys mock ${flags}`.trim()
+      )
       const [, address] = /account is (0x\w+)/.exec(ended.text) ?? []
       if (address !== undefined) await chain.setBalance({ address, value: 10n ** 22n })
       return ended

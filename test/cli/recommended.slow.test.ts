@@ -1,9 +1,11 @@
 // @module-tag realtime
 import { expect, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { NodeServices } from "@effect/platform-node"
+import { Duration, Effect } from "effect"
 import { readFileSync, writeFileSync } from "node:fs"
 import { createTestClient, http } from "viem"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
+import { readTerms } from "../../src/laboratory/market/Study.ts"
 import { hasScript, inTerminal } from "./terminal.ts"
 import { governor, quietTeam, run, sepolia, startL1 } from "./testnet.ts"
 
@@ -11,38 +13,34 @@ const teamOn = (chainId, fork) => Effect.flatMap(startL1({ chainId, fork }), qui
 const recommended = `--recommended --governor ${governor}`
 const verifierGas = { update: 280_000 }
 
-it.live("on a testnet, a script keeps its result, and `--recommended` gives amounts for a faucet", () =>
+const resolved = (config, source) => Effect.provide(Effect.map(readTerms(config, source), ({ terms }) => terms), NodeServices.layer)
+
+it.live("on a testnet, a script gets amounts for a faucet, with and without `--recommended`", () =>
   Effect.gen(function*() {
-    const { configure } = yield* teamOn(sepolia, "Amsterdam")
-    const script = yield* configure()
-    expect([script.json.market, script.json.parameters.bond]).toEqual([{ highestBaseFee: "100 gwei", verifierGas }, "1 ETH"])
-    expect(script.stderr).toMatch(/test ether +2\.\d+ ETH/)
-
-    expect((yield* configure("--recommended")).stderr).toMatch(/so add --governor /)
+    const { config, configure, source } = yield* teamOn(sepolia, "Amsterdam")
+    for (const flags of ["", "--recommended"]) expect((yield* configure(flags)).stderr).toMatch(/so add --governor /)
+    const script = yield* configure(`--governor ${governor}`)
     const { json, stderr } = yield* configure(recommended)
-    const runs = { ledRuns: true, patience: "14 minutes", leaderProofTime: "386 seconds", signalIdle: expect.any(String) }
-    expect(json.market).toEqual({ highestBaseFee: "20 gwei", verifierGas, ...runs })
-    expect([json.parameters.minUpdates, json.source.carryOverflow]).toEqual([1, true])
-    expect([json.governor.toLowerCase(), json.parameters.bond, json.settleWithin]).toEqual([governor, "0.01 ETH", "1 hour"])
-    expect(stderr).not.toContain("does not cover")
+    expect(json).toEqual(script.json)
+    expect([json.governor.toLowerCase(), json.market]).toEqual([governor, { highestBaseFee: "20 gwei", verifierGas }])
+    expect(stderr).toMatch(/test ether +0\.\d+ ETH/)
+    expect(yield* resolved(config, source)).toMatchObject({
+      market: { ledRuns: true, patience: Duration.minutes(14), leaderProofTime: Duration.seconds(386) },
+      parameters: { minUpdates: 1, bond: 10n ** 16n },
+      source: { carryOverflow: true }
+    })
 
-    const own = yield* configure("--recommended --governor none --strangers no --highest-base-fee 50gwei")
-    expect([own.json.governor, own.json.market]).toEqual([undefined, { highestBaseFee: "50gwei", verifierGas }])
+    const own = yield* configure("--governor none --strangers no --highest-base-fee 50gwei")
+    expect([own.json.governor, own.json.market]).toEqual(["none", { highestBaseFee: "50gwei", verifierGas, ledRuns: false }])
   }))
 
-it.live("before Amsterdam, it sizes the refund for that fork, or says why not", () =>
+it.live("before Amsterdam, the refund is sized for that fork, or it says why not", () =>
   Effect.gen(function*() {
     const mainnet = yield* teamOn(1, "Osaka")
-    const script = yield* mainnet.configure()
-    expect(script.json.market).toEqual({ highestBaseFee: "100 gwei", verifierGas })
-    expect(script.stderr).toMatch(/WARN the refund does not cover .* 26 January 2027, .* Add --recommended/)
-
-    const { json, stderr } = yield* mainnet.configure(recommended)
-    expect(json).toMatchObject({ market: { fork: "Amsterdam", highestBaseFee: "100 gwei", ledRuns: true }, parameters: { bond: "1 ETH" } })
-    expect(stderr).not.toMatch(/does not cover|test ether/)
+    expect((yield* mainnet.configure(`--governor ${governor}`)).stderr).not.toMatch(/does not cover|test ether/)
+    expect((yield* resolved(mainnet.config, mainnet.source)).market).toMatchObject({ fork: "Amsterdam", ledRuns: true })
 
     const unknown = yield* (yield* teamOn(100, "Osaka")).configure(recommended)
-    expect(unknown.json.market.fork).toBeUndefined()
     expect(unknown.stderr).toMatch(/WARN the refund does not cover .* no date for it on chain 100/)
   }))
 
@@ -61,7 +59,6 @@ it.live.skipIf(!hasScript)("a terminal suggests the same, and demands an answer 
     }
     expect(yield* Effect.promise(() => inTerminal(`${command} --source '${source}'`, answers))).toBe(0)
     const typed = JSON.parse(readFileSync(config, "utf8"))
-    expect(typed.market).toMatchObject({ fork: "Amsterdam", ledRuns: true })
     expect({ ...typed, $schema: "" }).toEqual({ ...(yield* configure(recommended)).json, $schema: "" })
   }))
 

@@ -1,7 +1,7 @@
 // @module-tag realtime
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Logger, Schedule, Schema, Stream } from "effect"
+import { Context, Deferred, Effect, Layer, Logger, Schedule, Schema, Stream } from "effect"
 import { rmSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { BlockNumber } from "../../src/domain/Amount.ts"
@@ -15,6 +15,9 @@ import { readDeployedRollup } from "../../src/rollup/config/DeployedRollup.ts"
 import { connectToL1 } from "../../src/rollup/sequencer/L1Connection.ts"
 import { makePriceSignals } from "../../src/rollup/sequencer/PriceSignals.ts"
 import { type SequencerOptions, startSequencer } from "../../src/rollup/sequencer/Sequencer.ts"
+import { sumOf } from "../../src/domain/index.ts"
+import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
+import { querySqlite } from "../e2e/promises/stored.ts"
 import { deployCounter, genesis, price, stateRoot, validators } from "./counter.ts"
 
 /** Each block takes one input, and adds it to the counter. */
@@ -38,6 +41,26 @@ const live = (name: string, test: () => Effect.Effect<void, unknown, NodeService
   it.live(name, () => test().pipe(Effect.provide([NodeServices.layer, Logger.layer([])]), Effect.provideService(L1PollInterval, "100 millis")))
 
 describe("a rollup with a single sequencer", () => {
+  live("keeps `blockGas` and the ceiling, sets a larger input aside, and goes on", () =>
+    Effect.gen(function*() {
+      const { config, paid, registers } = yield* deployCounter("http://ledger.example")
+      const execute = (before, inputs) => Effect.succeed({ state: before + sumOf(inputs), proverGas: sumOf(inputs), data: {} })
+      const alarms = yield* Layer.build(Alarms.layer)
+      yield* Effect.scoped(Effect.gen(function*() {
+        const { submit } = yield* Effect.provideContext(startSequencer(config, { ...counter, execute }), alarms)
+        yield* Effect.forEach([60n, 60n, 10n ** 9n, 101n, ...Array(16).fill(100n)], submit)
+        yield* registers(1_720n)
+        const [{ cause }] = yield* Context.get(alarms, Alarms).active
+        assert.deepInclude(cause, { _tag: "InputsSetAside", count: 2 })
+      }))
+      const rows = (query) => querySqlite(join(dirname(config), "ledger.db"), query)
+      assert.deepStrictEqual(rows("SELECT gas FROM set_aside").map(({ gas }) => gas), ["1000000000", "101"])
+      const headers = rows("SELECT header FROM block").map(({ header }) => JSON.parse(header))
+      assert.strictEqual(Math.max(...headers.map(({ proverGasUsed }) => Number(proverGasUsed))), 100)
+      assert.strictEqual(Math.max(...headers.map(({ proverPrice }) => Number(proverPrice))), Number(4n * price))
+      assert.isBelow(Number(yield* paid), Number(1_720n * 4n * price))
+    }).pipe(Effect.scoped))
+
   live("its checkpoints reach L1 once, also after a restart, and a revert loses no input", () =>
     Effect.gen(function*() {
       const { config, deployment, paid, registered, registers, revert } = yield* deployCounter("http://ledger.example")

@@ -16,6 +16,7 @@ import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
 import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
 import { handOver } from "./handOver.ts"
+import { withStatedMarket } from "../../bench/rig/statedMarket.ts"
 
 const mnemonic = "test test test test test test test test test test test junk"
 const sequencer = mnemonicToAccount(mnemonic)
@@ -77,7 +78,8 @@ export const deployCounter = Effect.fnUntraced(function*(ledger: string, { first
       validators: validators.map((pair) => ({ publicKey: pair.publicKey, possession: provePossession(pair) })),
       // No block is proven here. The keys are for another rollup, so its circuit refuses all blocks of the counter.
       proofSystems: [{ keys }],
-      market,
+      ...withStatedMarket({ market }),
+      reserve: "0.01 ETH",
       blockGas: 100,
       blockTime: "500 millis",
       checkpointInterval: 2,

@@ -13,7 +13,11 @@ import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
 import { devnetGenesis, DevnetLedgerConfig } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { devnetValidatorRegistration } from "../../src/devnet/ledger/Validators.ts"
 import { devnetKeysDirectory } from "../../src/proofs/keys/CircuitManifest.ts"
-import { deployRollup } from "../../src/rollup/deploy/DeployRollup.ts"
+import { writeDeployment } from "../../src/chains/l1/contracts/Deployment.ts"
+import { recordOf, withRecord } from "../../src/rollup/config/DeployedValues.ts"
+import { readDeployable } from "../../src/rollup/deploy/Deployable.ts"
+import { deployRollup, joinFileOf } from "../../src/rollup/deploy/DeployRollup.ts"
+import { withStatedMarket } from "../../bench/rig/statedMarket.ts"
 
 const ledger = new DevnetLedgerConfig({})
 const { possessions, publicKeys } = devnetValidatorRegistration(ledger)
@@ -22,6 +26,12 @@ export const account = mnemonicToAccount("test test test test test test test tes
 export const transactions = 7
 
 export const genesis = devnetGenesis(ledger).block.header
+
+/** Writes the addresses file for contracts that a test has created from the values of `rollup.json`. */
+export const writeAddresses = Effect.fnUntraced(function*(at: (name: string) => string, deployment) {
+  const joinFile = joinFileOf(yield* readDeployable(at("rollup.json")), deployment)
+  yield* writeDeployment(at("addresses.json"), withRecord(deployment, recordOf(joinFile)))
+})
 
 /** A folder with the configuration of a rollup for a running L1. */
 export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }: { chainId?: number; url: string }) {
@@ -42,13 +52,14 @@ export const settingOn = Effect.fnUntraced(function*({ chainId = anvil.id, url }
       signalMax: 4,
       shares: { leaf: "70 %", merge: "5 %", submission: "10 %", redundancy: "10 %", reserve: "5 %" }
     },
+    reserve: "0.01 ETH",
     blockGas: 22_000,
     blockTime: "12 seconds",
     checkpointInterval: 4,
     ledger: { url: "http://127.0.0.1:8080" },
     bootstrap: ["/ip4/127.0.0.1/tcp/9000"]
   }
-  const configure = (changes: object) => writeFileSync(at("rollup.json"), JSON.stringify({ ...configuration, ...changes }))
+  const configure = (changes: object) => writeFileSync(at("rollup.json"), JSON.stringify(withStatedMarket({ ...configuration, ...changes })))
   writeFileSync(at("deployer.key"), toHex(account.getHdKey().privateKey!), { mode: 0o600 })
   configure({})
   const chain = createTestClient({ mode: "anvil", chain: anvil, transport: http(url) }).extend(publicActions)

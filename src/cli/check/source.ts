@@ -7,11 +7,13 @@ import { existsSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
 import { ConfigurationUnusable, decodeDocument } from "../../platform/config/ConfigurationFile.ts"
-import { readRollupDocument, statedIn } from "../../rollup/config/readRollupFile.ts"
+import { readDeployedValues } from "../../rollup/config/DeployedValues.ts"
+import { readRollupDocument } from "../../rollup/config/readRollupFile.ts"
+import { adding, statedIn } from "../../rollup/config/Stated.ts"
 import { readSpeed } from "../../rollup/config/Workload.ts"
 import { reviewSource, type SourcedRollup } from "../../rollup/deploy/SourceReview.ts"
 import type { SourceFinding } from "../../rollup/sources/SourceCheck.ts"
-import { knownStart, SourceSection } from "../../rollup/sources/SourceSection.ts"
+import { SourceSection } from "../../rollup/sources/SourceSection.ts"
 import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
 import { requiredSourceFlag } from "../support/urlFlags.ts"
 import { type Check, type ChecksFailed, Finding, report, Unchecked } from "./Findings.ts"
@@ -31,17 +33,18 @@ const withoutSource = (path: string): ConfigurationUnusable =>
   new ConfigurationUnusable({ path, reason: "it has no `source`. Check a sequencer with `lignum check ledger`" })
 
 const readConfig = Effect.fnUntraced(function*(path: string): Reading {
-  const document = yield* readRollupDocument(path)
+  const stated = yield* readRollupDocument(path)
+  const values = yield* readDeployedValues({ folder: stated.folder, isDeploying: true }, true)
+  const document = adding(stated, values ?? {})
   const { l1, proofSystems, source } = yield* decodeDocument(Sections, { ...document, json: statedIn(document) }, "ignore")
   if (source === undefined) return yield* withoutSource(path)
-  const start = source.start ?? (yield* knownStart(document.folder, true))
   const joinPath = resolve(dirname(path), "join.json")
   const hasTerms = existsSync(termsBeside(path)) && existsSync(joinPath)
   const deployed = readJoin(joinPath)
   const { batchGas, changes = [] } = yield* hasTerms ? deployed : Effect.orElseSucceed(deployed, (): SourcedRollup => ({}))
   const keys = proofSystems?.[0]?.keys
   const { maxBlockGas } = keys === undefined ? {} : yield* readSpeed(resolve(document.folder, keys))
-  return { l1, changes, batchGas, maxBlockGas, source: { ...source, ...start && { start } } }
+  return { l1, changes, batchGas, maxBlockGas, source }
 })
 
 const readJoin = Effect.fnUntraced(function*(path: string): Reading {

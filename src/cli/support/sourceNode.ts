@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import { valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { readDocument } from "../../platform/config/ConfigurationFile.ts"
-import { statedIn } from "../../rollup/config/readRollupFile.ts"
+import { statedIn } from "../../rollup/config/Stated.ts"
 import { sourceVariable } from "./urlFlags.ts"
 
 export const nodeFor = Effect.fnUntraced(function*(config: string, flag: string | undefined) {

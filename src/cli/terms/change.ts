@@ -3,13 +3,15 @@
  */
 import { Effect, Result, Schema } from "effect"
 import { Command, Flag } from "effect/cli"
+import { hasRealMoney } from "../../domain/DevelopmentChain.ts"
 import { FiniteDuration } from "../../domain/FiniteDuration.ts"
 import { firstRulesOf, Price, TermChange, termsAt } from "../../domain/source/Terms.ts"
-import { changeWarnings } from "../../rollup/config/Incentives.ts"
+import { addedRisks } from "../../rollup/config/Incentives.ts"
 import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
-import { rateCap, rateWarnings } from "../../rollup/sources/RateCap.ts"
+import { rateCap } from "../../rollup/sources/RateCap.ts"
 import { nextChange, suggestsWrongUnit, warningsOf } from "../../rollup/terms/NextChange.ts"
 import { chooseSchedule } from "../../rollup/terms/ScheduleChoice.ts"
+import { refusalOf } from "../../rollup/terms/TermsRefusal.ts"
 import { readPlan, surveyTerms } from "../../rollup/terms/Survey.ts"
 import { writeTermsFile } from "../../rollup/terms/TermsFile.ts"
 import { expectYes, yesFlag } from "../support/goOn.ts"
@@ -43,13 +45,13 @@ const flags = {
       Flag.withDescription(`The lowest price of a unit of L2 gas, such as "0.01 gwei"`),
       Flag.withDefault(undefined)
     ),
-    ceiling: optional("ceiling", Schema.Union([Schema.Literal("none"), Price]), `The highest price, or "none"`),
+    ceiling: optional("ceiling", Price, "The highest price (default: it keeps its ratio to the lowest)"),
     blockGas: optional("block-gas", fields.blockGas, "The gas of a full batch"),
     blockTime: optional("block-time", fields.blockTime, `The longest time of a batch, such as "2 minutes"`),
     schedule: optional(
       "schedule",
-      Schema.Literals(["capped", "keys", "none"]),
-      `Gas schedule: "keys" (measured rates), "capped" (at most ${rateCap}) or "none"`
+      Schema.Literals(["capped", "none"]),
+      `Gas schedule: "capped" (the key folder's rates, at most ${rateCap}) or "none"`
     )
   },
   notice: optional("in", FiniteDuration, `Take effect after about this time (default "1 hour")`),
@@ -59,7 +61,7 @@ const flags = {
     Flag.withDefault(false)
   ),
   dryRun: Shared.dryRun("Show the change, and write nothing"),
-  yes: yesFlag("Accept a price that moves over a hundredfold"),
+  yes: yesFlag("Accept a hundredfold move of the price, or a risk that the change adds"),
   json
 }
 
@@ -81,10 +83,12 @@ export const termsChange = Command.make(
     const comparison = termsTable(plan, [[before, ""], [change, dueText(survey, change.fromBatch)]])
     const kept = keptOf(join)
     const forecast = plan && forecastRollup(changedBy(plan, change))
+    const refusal = yield* refusalOf(config, join, before, change)
+    if (refusal !== undefined) return yield* new TermsUnchanged({ reason: refusal })
+    const risks = addedRisks(join.rollup.parameters, before, change)
     const warnings = [
       ...warningsOf(survey, change, forecast?.sizing),
-      ...changeWarnings(join.rollup.parameters, before, change),
-      ...values.schedule === "keys" ? rateWarnings(change.schedule) : [],
+      ...risks.map(({ cure, problem, subject }) => `${subject}: ${problem}. ${cure}`),
       ...forecast?.warnings ?? []
     ]
     if (!asJson) yield* printLines([...comparison, "", ...forecastLines(forecast), ...kept.lines, ""])
@@ -98,12 +102,17 @@ export const termsChange = Command.make(
       const question = { text: "Move the price over a hundredfold?", otherwise: "the terms were not changed" }
       yield* expectYes(question, { yes, json: asJson })
     }
+    // Smaller batches may be the only way to go on settling, so they need no consent.
+    if (risks.length > 0 && hasRealMoney(join.chainId) && change.blockGas >= before.blockGas) {
+      const question = { text: "Change the terms in spite of that risk?", otherwise: "the terms were not changed" }
+      yield* expectYes(question, { yes, json: asJson })
+    }
     yield* writeTermsFile(path, join, [...changes, change])
     yield* print(asJson, result, [
       `Wrote ${path}. Each validator and each poster needs it beside its join.json.`,
       `Checkpoints stop before batch ${change.fromBatch} until a quorum has it: check that with \`lignum terms show\`.`,
       ...forecast === undefined && change.floor > before.floor
-        ? ["Check that `price.dailyLimit` and `l1.dailyPayments` cover the new fees."]
+        ? ["If rollup.json states `price.dailyLimit` or `l1.dailyPayments`, check that they cover the new fees."]
         : []
     ])
   })

@@ -20,7 +20,7 @@ const inclusionTime = 12_000
 const leaderSlack = 3
 
 /**
- * The leads that `configure` tries, the best first. Shorter ones are for short targets. Longer ones are for a slow
+ * The leads that a new rollup tries, the best first. Shorter ones are for short targets. Longer ones are for a slow
  * proof for L1, for which a leader after a late one has only a quarter of the lead.
  */
 export const leadsFor = (encodeTime: number): ReadonlyArray<number> => {

@@ -16,6 +16,6 @@ export const blockAboveCap = (gasLimit: number, cap: number): CapRisk => ({
 
 export const batchAboveCap = (blockGas: number, cap: number): CapRisk => ({
   text: `a user can fill a batch of ${gasText(blockGas)} with work or a witness that provers cannot bear, which stops settlement`,
-  cure: `Before the deployment, state "maxBlockGas": ${cap} in the key folder's manifest. ` +
+  cure: `Before the deployment, state a \`blockGas\` of at most ${cap}. ` +
     `Afterwards, run \`lignum terms change --block-gas ${cap}\`. With --dry-run, it only prints what smaller batches cost.`
 })

@@ -1,5 +1,5 @@
 /**
- * Finds the values with which provers or users can drain a rollup that settles an existing chain. Pure.
+ * Finds the values with which provers or users can drain a rollup. Pure.
  */
 import { signalOne } from "../../domain/Block.ts"
 import { defaultParameters, type ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
@@ -8,6 +8,7 @@ import { safeBonusCap, safeCeiling } from "../../domain/fees/CostRise.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import type { TermChange } from "../../domain/source/Terms.ts"
 import { spanText } from "../../domain/SpanText.ts"
+import type { RollupFile } from "./RollupFile.ts"
 import { rateCap, rateWarnings } from "../sources/RateCap.ts"
 
 export interface Risk {
@@ -43,7 +44,7 @@ function* termRisks({ signalMax }: ProtocolParameters, { ceiling, floor, schedul
 function* bonusRisks({ bonusCap, bonusRamp }: ProtocolParameters, { blockGas, floor }: Terms): Generator<Risk> {
   const fullPot = floor * BigInt(blockGas)
   const safeCap = safeBonusCap(fullPot)
-  // The margin is for `deploy`, which measures the traffic again, and may derive smaller batches than `configure`.
+  // The margin lets a team halve its price or its batches without an upgrade.
   if (bonusCap > 2n * safeCap) {
     const values = `\`parameters.bonusCap\` "${exactAmount(safeCap)}" and \`bonusRamp\` "${defaultParameters.bonusRamp / 3_600} hours"`
     yield {
@@ -56,6 +57,28 @@ function* bonusRisks({ bonusCap, bonusRamp }: ProtocolParameters, { blockGas, fl
   }
 }
 
+/** A sequencer's users may pay its price, so any ceiling can be the right one. */
+function* priceRuleRisks({ ceiling, floor }: Terms, hasBacklog: boolean): Generator<Risk> {
+  const cure = (values: string): string => {
+    return `The team writes ${values} into rollup.json, runs \`lignum deploy\`, and restarts its sequencer or \`post\`.`
+  }
+  if (ceiling === undefined) {
+    const values = `\`price.ceiling\` "${exactAmount(safeCeiling(floor))}"`
+    const problem = "there is none, so a user who fills blocks raises the price without limit, and the rollup owes it"
+    yield { subject: "the price ceiling", problem, cure: cure(values), values }
+  }
+  if (hasBacklog) {
+    const values = "`price.backlog` false"
+    yield { subject: "the backlog term", problem: "it pays provers to stall", cure: cure(values), values }
+  }
+}
+
+export function* sequencerRisks(parameters: ProtocolParameters, terms: Terms, hasBacklog: boolean): Generator<Risk> {
+  yield* priceRuleRisks(terms, hasBacklog)
+  yield* bonusRisks(parameters, terms)
+}
+
+/** Those of a rollup with a source. */
 export function* incentiveRisks(parameters: ProtocolParameters, terms: Terms): Generator<Risk> {
   yield* termRisks(parameters, terms)
   yield* bonusRisks(parameters, terms)
@@ -66,20 +89,18 @@ export const upgradeWarnings = (parameters: ProtocolParameters, terms: Terms): R
   Array.from(bonusRisks(parameters, terms), ({ cure, problem }) => `the successor has an unsafe age bonus: ${problem}. ${cure}`)
 
 /** Before a deployment, an edit is enough. Afterwards the bonus takes an upgrade, and the reserve is locked. */
-export const draftWarnings = (parameters: ProtocolParameters, terms: Terms): ReadonlyArray<string> =>
-  Array.from(incentiveRisks(parameters, terms), ({ problem, subject, values }) => {
+export const draftWarnings = (
+  { blockGas, parameters, price, source }: Pick<RollupFile, "blockGas" | "parameters" | "price" | "source">
+): ReadonlyArray<string> => {
+  const terms = { ...price, blockGas, schedule: source?.schedule ?? {} }
+  const risks = source === undefined ? sequencerRisks(parameters, terms, false) : incentiveRisks(parameters, terms)
+  return Array.from(risks, ({ problem, subject, values }) => {
     return `${subject}: ${problem}. Before you deploy, write ${values} into rollup.json`
   })
+}
 
-/** Neither the ceiling nor the bonus follows the floor, so a change of terms can make safe values unsafe. */
-export function* changeWarnings(parameters: ProtocolParameters, before: Terms, after: Terms): Generator<string> {
+/** The risks that a change of terms adds. Only an upgrade lets the age bonus follow a lower price. */
+export const addedRisks = (parameters: ProtocolParameters, before: Terms, after: Terms): ReadonlyArray<Risk> => {
   const known = Array.from(incentiveRisks(parameters, before), ({ subject }) => subject)
-  for (const { cure, problem, subject } of incentiveRisks(parameters, { ...after, schedule: {} })) {
-    if (!known.includes(subject)) yield `${subject}: ${problem}. ${cure}`
-  }
-  const { ceiling, floor } = after
-  if (floor > before.floor && ceiling !== undefined && ceiling === before.ceiling && ceiling < safeCeiling(floor)) {
-    yield `the ceiling stays at ${exactAmount(ceiling)}, so price votes cover a smaller rise in cost. ` +
-      `To raise it too, add --ceiling "${exactAmount(safeCeiling(floor))}"`
-  }
+  return [...incentiveRisks(parameters, after)].filter(({ subject }) => !known.includes(subject))
 }

@@ -11,6 +11,9 @@ import { type MarketFields, type MarketSection, type PreferredSystem, withMarket
 
 type Checked<A> = Effect.Effect<A, ConfigurationUnusable>
 
+export const tooLargeForContracts = "a value that follows from `price.floor`, `blockGas` or `blockTime` is too large " +
+  "for the contracts. Correct these, or state `market.minPot` and `market.signalIdle`"
+
 /** Completes a file's parameters with the market's rules. Fails if they would be a guess, or pay gas twice. */
 export const applyMarket = <File extends MarketFields>(
   path: string,
@@ -28,11 +31,7 @@ export const applyMarket = <File extends MarketFields>(
   }
   return Effect.try({
     try: () => withMarketRules(file, system),
-    catch: () =>
-      unusable(
-        "market: a value that follows from `price.floor`, `blockGas` or `blockTime` is too large for the contracts. " +
-          "Correct these, or state `market.minPot` and `market.signalIdle`"
-      )
+    catch: () => unusable(tooLargeForContracts)
   })
 }
 
@@ -67,7 +66,7 @@ const differences = (section: MarketSection, rules: MarketRules): ReadonlyArray<
 
 const changeOf = (section: MarketSection | undefined, rules: MarketRules | undefined): string | undefined => {
   if (section === undefined) {
-    return rules && "the rollup was deployed with a section `market`, and the file has none. Put it back"
+    return rules && `the rollup was deployed with a settlement fund, which is permanent: remove "market": "none"`
   }
   if (rules === undefined) {
     return "the rollup was deployed without the section `market`, so its contracts have no settlement fund. " +

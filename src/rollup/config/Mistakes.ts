@@ -1,5 +1,5 @@
 /**
- * Warns of values in a `rollup.json` that work, and that a team hardly means. `configure` and `deploy` both show them.
+ * Finds values in a `rollup.json` that work, and that a team hardly means. `configure` and `deploy` both ask here.
  */
 import { Effect, FileSystem } from "effect"
 import { hostsOf, urlsOf } from "../../chains/l1/Providers.ts"
@@ -11,9 +11,9 @@ import type { RollupFile } from "./RollupFile.ts"
 /** What a proof can cost, from 100 gwei to half an ether. A price alone says nothing: each rollup has its own gas. */
 const plausibleFees = { least: 10n ** 11n, most: 5n * 10n ** 17n } as const
 
-function* priceWarnings({ blockGas, price: { floor }, source }: RollupFile): Generator<string> {
+export function* priceWarnings(floor: bigint, blockGas: number, hasSource: boolean): Generator<string> {
   const fees = floor * BigInt(blockGas)
-  const block = source === undefined ? "block" : "batch"
+  const block = hasSource ? "batch" : "block"
   const pays = `at the \`price.floor\` of ${shortAmount(floor)} for each unit of gas, a full ${block} pays`
   if (fees < plausibleFees.least) yield `${pays} ${shortAmount(fees)}, which covers no proof: raise the price`
   if (fees > plausibleFees.most) yield `${pays} ${shortAmount(fees)} from the rollup's account: state a lower price`
@@ -29,7 +29,7 @@ function* providerWarnings({ l1: { url } }: RollupFile): Generator<string> {
 function* witnessWarnings({ developmentKeys, l1: { chainId }, source }: RollupFile): Generator<string> {
   const takesMocks = isDevelopmentChain(chainId) || (developmentKeys && isPublicTestnet(chainId))
   if (source?.witnesses !== false || takesMocks) return
-  yield "`source.witnesses` is false, so provers get nothing to execute. Remove it, unless your proofs are mocks"
+  yield "`source.witnesses` is false, so provers get nothing to execute. Set it to true, unless your proofs are mocks"
 }
 
 /** Both kinds of key are 32 bytes in hex, so only the public key tells them apart. */
@@ -43,11 +43,23 @@ const isValidatorKey = Effect.fnUntraced(function*(path: string, { validators }:
 const sharedKey = "`l1.keyFile` is a validator's key, so that validator could spend the rollup's ether, and the " +
   "poster could sign in its name: give the paying account a key of its own"
 
+export interface Mistakes {
+  readonly all: ReadonlyArray<string>
+  /** Those that lose money or stop settlement. */
+  readonly grave: ReadonlyArray<string>
+}
+
 /** @param at returns the path of a file beside the configuration */
 export const likelyMistakes = Effect.fnUntraced(function*(
   file: RollupFile,
-  at: (name: string) => string
-): Effect.fn.Return<ReadonlyArray<string>, never, FileSystem.FileSystem> {
+  at: (name: string) => string,
+  hasMock: boolean = false
+): Effect.fn.Return<Mistakes, never, FileSystem.FileSystem> {
   const isShared = file.l1.keyFile !== undefined && (yield* isValidatorKey(at(file.l1.keyFile), file))
-  return [...priceWarnings(file), ...providerWarnings(file), ...witnessWarnings(file), ...isShared ? [sharedKey] : []]
+  const grave = [
+    ...priceWarnings(file.price.floor, file.blockGas, file.source !== undefined),
+    ...hasMock ? [] : witnessWarnings(file),
+    ...isShared ? [sharedKey] : []
+  ]
+  return { all: [...grave, ...providerWarnings(file)], grave }
 })

@@ -8,7 +8,7 @@ import { successorParameters } from "../../chains/l1/contracts/DeploymentCheck.t
 import { ConfigurationUnusable, decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { changedFields, explainKept, followFile, isAmong } from "../../platform/config/FollowedFile.ts"
 import { isObject } from "../../platform/config/TypedJson.ts"
-import { statedIn } from "./readRollupFile.ts"
+import { statedIn } from "./Stated.ts"
 
 /** A team edits these for days before a decision. L1 then shows the outcome. */
 const onL1 = [

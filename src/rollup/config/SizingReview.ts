@@ -50,7 +50,7 @@ export const explainNoSizes = (workload: Workload, wait: number, stated: Partial
   const names = Object.keys(stated).map((name) => `\`${name}\``).join(", ")
   if (deriveSizes(workload, wait) !== undefined) return `beside the stated ${names}, ${failure}. Remove what is stated`
   if (longestLead !== undefined && deriveSizes({ ...workload, longestLead: Infinity }, wait) !== undefined) {
-    return `${failure}, with a lead time below \`parameters.targetLag\`. Raise that, or remove \`market.ledRuns\``
+    return `${failure}, with a lead time below \`parameters.targetLag\`. Raise that, or set \`market.ledRuns\` to false`
   }
   const shortest = shortestWait(workload)
   if (lead !== undefined) {

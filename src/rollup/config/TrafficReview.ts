@@ -3,7 +3,7 @@
  */
 import { Effect, type FileSystem, Schema } from "effect"
 import { room } from "../../domain/source/Sizing.ts"
-import { meanGas, type Traffic } from "../../domain/source/Traffic.ts"
+import { isNearlyEmpty, meanGas, type Traffic } from "../../domain/source/Traffic.ts"
 import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import { measureTraffic } from "../sources/measureTraffic.ts"
 import { openSource } from "../sources/openSource.ts"
@@ -18,7 +18,7 @@ const gasRate = (traffic: Traffic): number => meanGas(traffic) / traffic.blockTi
 /** By more than the factor for which derived sizes have room. */
 const differ = (one: number, other: number): boolean => Math.max(one, other) > room * Math.min(one, other)
 
-/** Finds nothing if the node shows no traffic, as that of a new chain. */
+/** Finds nothing if the node shows hardly any traffic, as that of a new chain. */
 export const trafficWarnings = (
   path: string,
   node: string | undefined
@@ -29,6 +29,7 @@ export const trafficWarnings = (
     if (source.traffic === undefined) return []
     const stated = trafficOf(source.traffic)
     const measured = yield* measureTraffic(yield* openSource(source, node), source.schedule)
+    if (isNearlyEmpty(measured)) return []
     if (!differ(gasRate(stated), gasRate(measured)) && !differ(stated.blockTime, measured.blockTime)) return []
     return [
       `\`source.traffic\` states ${trafficText(stated)}, and --source shows ${trafficText(measured)}. ` +

@@ -13,6 +13,7 @@ import { RollupView } from "../../chains/l1/RollupView.ts"
 import { l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
 import { layerView } from "../../chains/l1/view/ViewLayer.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
+import { hasRealMoney } from "../../domain/DevelopmentChain.ts"
 import { roughEther } from "../../domain/Ether.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { firstRulesOf, termsAt, type TermChanges } from "../../domain/source/Terms.ts"
@@ -142,7 +143,9 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   const changes = yield* Effect.orElseSucceed(readTermsIfAny(termsBeside(files.config), deployment), () => [])
   yield* checkSurcharges(deployment, rollup, changes)
   const terms = termsAt(firstRulesOf(join), changes, Infinity)
-  const unsafe = join.source === undefined ? [] : upgradeWarnings(rollup.file.parameters, terms)
+  const unsafe = upgradeWarnings(rollup.file.parameters, terms)
+  const raisesBonus = rollup.file.parameters.bonusCap > deployment.rollup.parameters.bonusCap
+  if (unsafe[0] !== undefined && raisesBonus && hasRealMoney(deployment.chainId)) return yield* refuse(unsafe[0])
   const { file, speed: { encodeTime } } = rollup
   const ofHeldRuns = Array.from(heldRunRisks(file, encodeTime), ({ cure, problem }) => `${problem}. ${cure}`)
   for (const warning of [...leadWarnings(file, encodeTime), ...ofHeldRuns, ...unsafe]) yield* Effect.logWarning(warning)
@@ -174,7 +177,7 @@ const refuseOtherKeys = Effect.fnUntraced(function*({ proofSystems }: Deployment
 export const draftUpgrade = Effect.fnUntraced(
   function*(files: WithConfig, registry: Registry, resumeAt?: number): L1Step<Decision> {
     const team = yield* withTeamAccount(files)
-    const stated = yield* readDeployable(files.config, undefined, payerOf(team))
+    const stated = yield* readDeployable(files.config, {}, payerOf(team))
     yield* checkGovernor(registry, stated)
     const deployment = yield* readDeployment(stated.at("addresses.json"))
     const rollup = yield* withSuccessorRefunds(yield* checkUpgrade(files, stated))

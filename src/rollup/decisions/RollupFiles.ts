@@ -127,7 +127,7 @@ const removeNextJoin = Effect.fnUntraced(function*(files: RollupFiles, installed
 
 /** Writes the files of the active successor. */
 export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sender): L1Step<void> {
-  const stated = yield* readDeployable(files.config, undefined, payerOf(files))
+  const stated = yield* readDeployable(files.config, {}, payerOf(files))
   const addresses = stated.at("addresses.json")
   const { deployment, rollup } = yield* checkDeployed(stated, yield* readDeployment(addresses), addresses, {
     governor: undefined,

@@ -5,13 +5,14 @@ import { Effect } from "effect"
 import { defaultConfirmations } from "../../chains/JoinFile.ts"
 import type { Payer } from "../../chains/l1/account/Payer.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import type { Whereabouts } from "../config/Circumstances.ts"
 import { openRollupAccount } from "../config/RollupAccount.ts"
 import type { DeployOptions } from "../creation/Deploy.ts"
 import { readRollup } from "./ConfiguredRollup.ts"
 
 /** Reads a configuration and the deployer's key. */
-export const readDeployable = Effect.fnUntraced(function*(path: string, node?: string, opened?: Payer) {
-  const rollup = yield* readRollup(path, undefined, node)
+export const readDeployable = Effect.fnUntraced(function*(path: string, where: Whereabouts = {}, opened?: Payer) {
+  const rollup = yield* readRollup(path, where)
   const { chainId, confirmations = isDevelopmentChain(chainId) ? 1 : defaultConfirmations, url } = rollup.file.l1
   const options = {
     ...rollup.contracts,
@@ -20,6 +21,6 @@ export const readDeployable = Effect.fnUntraced(function*(path: string, node?: s
     confirmations,
     ...opened ?? (yield* openRollupAccount(rollup.file, rollup.at))
   } satisfies DeployOptions
-  return { ...rollup, node, options, path }
+  return { ...rollup, node: where.node, options, path }
 })
 export type Deployable = Effect.Success<ReturnType<typeof readDeployable>>

@@ -16,6 +16,13 @@ export const wastesCheckpoints = (checkpointInterval: number, blocksPerUpdate: n
   return blocksPerUpdate >= 4 * checkpointInterval
 }
 
+export function* earlyVoteWarnings({ parameters: { market: rules } }: RollupTerms): Generator<string> {
+  if (rules === undefined || rules.signalIdle > rules.updateInterval) return
+  const patience = Duration.format(Duration.seconds(rules.updateInterval))
+  yield `\`market.signalIdle\` can never change, and is no longer than the ${patience} that provers wait for an ` +
+    "update. So provers can raise the price while they settle on time: remove the value"
+}
+
 /**
  * @param baseFee L1's present base fee
  * @param isTestnet a test rollup need not outlast a spike, so only the present base fee counts
@@ -39,11 +46,7 @@ export function* marketWarnings(
     yield `\`market.minPot\` is ${ether(rules.minPot)}, and can never change. A full ${one}'s fees are only ` +
       `${ether(fullPot)}, and the fund adds the rest to every ${one}: lower the value, unless you mean that`
   }
-  if (rules.signalIdle <= rules.updateInterval) {
-    const patience = Duration.format(Duration.seconds(rules.updateInterval))
-    yield `\`market.signalIdle\` can never change, and is no longer than the ${patience} that provers wait for an ` +
-      "update. So provers can raise the price while they settle on time: remove the value"
-  }
+  yield* earlyVoteWarnings(terms)
   if (wastesCheckpoints(terms.checkpointInterval, rules.updateBlocks)) {
     yield `an update passes ${Math.floor(rules.updateBlocks / terms.checkpointInterval)} checkpoints, which cost gas, ` +
       `and settle nothing sooner: raise \`checkpointInterval\` to ${rules.updateBlocks}`

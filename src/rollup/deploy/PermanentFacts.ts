@@ -11,7 +11,7 @@ const span = (seconds: number): string => spanText(1_000 * seconds)
 const percent = (basisPoints: number): string => `${basisPoints / 100} %`
 
 function* fundFacts({ parameters, source }: RollupFile): Generator<Fact> {
-  if (!hasFund(parameters)) return yield ["gas refunds", "none", "because the file has no section `market`"]
+  if (!hasFund(parameters)) return yield ["gas refunds", "none", `because \`market\` is "none"`]
   const { minPot, refundMaxBaseFee, updateBlocks } = rulesOf(parameters)
   const blocks = `${updateBlocks} ${source === undefined ? "blocks" : "batches"}`
   yield ["gas refunds", gwei(refundMaxBaseFee), `is the highest refunded base fee, for updates of ${blocks}`]

@@ -15,9 +15,10 @@ import type { Plan } from "./Forecast.ts"
 export function* capFacts({ gasPrice, schedule, terms, workload }: Plan): Generator<Fact> {
   if (workload === undefined || terms.settleWithin === undefined) return
   const { speed, traffic } = workload
-  const uncapped = { ...workload, speed: { ...speed, maxBlockGas: assumedSpeed.maxBlockGas } }
+  const uncapped = { ...workload, witnessCap: Infinity, speed: { ...speed, maxBlockGas: assumedSpeed.maxBlockGas } }
   const larger = deriveSizes(uncapped, Duration.toMillis(terms.settleWithin))
-  if (larger === undefined || larger.blockGas <= Math.max(speed.maxBlockGas, terms.blockGas)) return
+  const cap = Math.min(speed.maxBlockGas, workload.witnessCap ?? Infinity)
+  if (larger === undefined || larger.blockGas <= Math.max(cap, terms.blockGas)) return
 
   const sizes = sizesOf(terms)
   const gas = Math.max(forecast(workload, sizes).gasADay - forecast(uncapped, larger).gasADay, 0)
@@ -26,7 +27,8 @@ export function* capFacts({ gasPrice, schedule, terms, workload }: Plan): Genera
     const gasLimit = traffic.gasLimit ?? Math.max(...traffic.gas)
     return spanText(worstCase(speed, { blockGas, firstBlockGas: blockGas, gasLimit, schedule }).batch.time)
   }
-  yield ["batch cap", gasText(speed.maxBlockGas), "is the key folder's `maxBlockGas`. To overrule it, add `blockGas` to rollup.json"]
+  const origin = cap === speed.maxBlockGas ? "is the key folder's `maxBlockGas`" : "keeps witnesses within nodes' limit"
+  yield ["batch cap", gasText(cap), origin]
   yield ["  costs a day", cost, `for ${gasText(gas)} more on L1 than batches of ${gasText(larger.blockGas)}`]
   yield [
     "  prevents",

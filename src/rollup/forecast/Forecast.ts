@@ -5,9 +5,11 @@
 import { Duration } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { ether } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
 import { type L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
+import { mostInHonestDay } from "../../domain/fees/HonestDay.ts"
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
@@ -62,8 +64,9 @@ export interface RollupForecast {
 /** The plan from a change in `terms.json` on. The contracts keep their rules. */
 export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
   if (change === undefined) return plan
-  const { blockGas, blockTime, floor, schedule } = change
-  const price = { ...plan.terms.price, floor: ProverPrice.make(floor) }
+  const { blockGas, blockTime, ceiling, floor, schedule } = change
+  const bound = ceiling !== undefined && { ceiling: ProverPrice.make(ceiling) }
+  const price = { ...plan.terms.price, floor: ProverPrice.make(floor), ...bound }
   return { firstBlockGas: plan.terms.blockGas, ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
 }
 
@@ -86,6 +89,12 @@ export const costTermsOf = ({ fork = newestFork, terms: { checkpointInterval, pa
 
 export const costOf = (plan: Plan, baseFee: bigint = plan.gasPrice.baseFee): DailyCost => {
   return dailyCost(loadOf(plan), costTermsOf(plan), { ...plan.gasPrice, baseFee })
+}
+
+function* usualLimitFacts({ account, hasSource, terms }: Plan): Generator<Fact> {
+  if (account.dailyPayments !== undefined) return
+  const limit = mostInHonestDay({ ...terms, ...terms.price, hasSource })
+  yield ["l1.dailyPayments", ether(limit), "by default: no honest day costs more"]
 }
 
 export const forecastRollup = (plan: Plan): RollupForecast => {
@@ -113,7 +122,7 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
     cost,
     sizing,
     redundantShare: redundancy.share,
-    facts: [...pace, ...runs?.facts ?? [], ...worst?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike)],
+    facts: [...pace, ...runs?.facts ?? [], ...worst?.facts ?? [], ...costs, ...limitFacts(limits, cost, inSpike), ...usualLimitFacts(plan)],
     warnings: [...limitWarnings(limits, cost), ...runs?.warnings ?? [], ...worst?.warnings ?? []]
   }
 }

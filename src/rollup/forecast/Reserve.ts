@@ -1,47 +1,20 @@
 /**
- * Proposes the price ceiling, the age bonus and the reserve of a rollup with a source.
+ * What the protocol reserve is for, and what it takes to hold some days of fees.
  */
-import { ProverPrice, Wei } from "../../domain/Amount.ts"
-import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
-import { ether, exactAmount, shortAmount } from "../../domain/Ether.ts"
-import { type RiseTerms, riseTerms } from "../../domain/fees/CostRise.ts"
+import { max } from "effect/BigInt"
+import { ether, shortAmount } from "../../domain/Ether.ts"
+import { roundedUp } from "../../domain/fees/CostRise.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import type { Fact } from "../config/Fact.ts"
 import { reserveOf, type RollupTerms } from "../config/RollupTerms.ts"
 import { costOf, type Plan } from "./Forecast.ts"
 
-const dailyPotsOf = (plan: Plan): bigint => {
+/** At least the plan's own reserve. */
+export const reserveForDays = (plan: Plan, days: number): bigint => {
   const { proverFees, topUps } = costOf(plan)
-  return proverFees + topUps
+  const ofDays = (proverFees + topUps) * BigInt(Math.round(1_000 * days)) / 1_000n
+  return max(roundedUp(ofDays), reserveOf(plan.terms))
 }
-
-/** @param days of fees that the reserve should hold */
-export const proposeRise = (plan: Plan, days: number): RiseTerms => {
-  const { blockGas, parameters, price, settling } = plan.terms
-  const { floor } = price
-  const facts = { floor, fullPot: floor * BigInt(blockGas), dailyPots: dailyPotsOf(plan), updateBatches: settling.blocksPerUpdate }
-  return riseTerms(parameters, facts, days)
-}
-
-export const withRise = <Terms extends RollupTerms>(terms: Terms, { bonusCap, ceiling, reserve, ...rest }: RiseTerms): Terms => ({
-  ...terms,
-  price: { ...terms.price, ceiling: ProverPrice.make(ceiling) },
-  reserve: Wei.make(reserve),
-  parameters: new ProtocolParameters({ ...terms.parameters, ...rest, bonusCap: Wei.make(bonusCap) })
-})
-
-interface RiseFields {
-  readonly price: { readonly ceiling: string }
-  readonly reserve: string
-  readonly parameters: { readonly bonusCap: string; readonly bonusRamp: string; readonly signalStep: number }
-}
-
-/** As `rollup.json` states them. */
-export const riseFields = ({ bonusCap, bonusRamp, ceiling, reserve, signalStep }: RiseTerms): RiseFields => ({
-  price: { ceiling: exactAmount(ceiling) },
-  reserve: exactAmount(reserve),
-  parameters: { bonusCap: exactAmount(bonusCap), bonusRamp: `${bonusRamp / 3_600} hours`, signalStep: signalStep / 1e6 }
-})
 
 export const reserveFact = (terms: RollupTerms): Fact => {
   const { bonusCap, bonusRamp } = terms.parameters

@@ -26,8 +26,12 @@ const withEachLead = (led: Sizing.Workload): ReadonlyArray<Sizing.Workload> => {
  *
  * @param led whose lead follows the length of a run. It stays if no fixed lead meets the target at a fair price
  */
-export const withBestLead = (led: Sizing.Workload, target: number): Sizing.Workload => {
-  const gasOf = (workload: Sizing.Workload): number => Sizing.cheapest(workload, target)?.gasADay ?? Infinity
+export const withBestLead = (
+  led: Sizing.Workload,
+  target: number,
+  stated: Partial<Sizing.Sizes> = {}
+): Sizing.Workload => {
+  const gasOf = (workload: Sizing.Workload): number => Sizing.cheapest(workload, target, stated)?.gasADay ?? Infinity
   const [best = led] = Array.sortWith(withEachLead(led), gasOf, Order.Number)
   return gasOf(best) < dearest * gasOf(led) ? best : led
 }
@@ -36,7 +40,7 @@ interface Runs extends Sizing.Forecast, Pick<Sizing.Workload, "patience"> {
   readonly lead: number
 }
 
-/** Those that `configure` chooses. Undefined if no sizes meet the target. */
+/** Those that a new rollup gets. Undefined if no sizes meet the target. */
 const runsFor = (led: Sizing.Workload, target: number): Runs | undefined => {
   const workload = withBestLead(led, target)
   const sizes = Sizing.deriveSizes(workload, target)
@@ -45,20 +49,11 @@ const runsFor = (led: Sizing.Workload, target: number): Runs | undefined => {
   return { lead, ...workload, ...Sizing.forecast(workload, sizes) }
 }
 
-export interface LedRunFields {
-  readonly market: object
-  readonly parameters?: object
-}
-
-/** The fields that `configure` adds to the file of an open race. */
-export const ledRunFields = (led: Sizing.Workload, target: number): LedRunFields => {
-  const runs = runsFor(led, target)
-  if (runs === undefined) return { market: { ledRuns: true } }
-  const bound = leaderProofTimeFor(Sizing.provingTime(led.speed, runs.batch.gas), runs.lead, led.speed.encodeTime)
-  const market = { ledRuns: true, leaderProofTime: `${Math.ceil(bound / 1_000)} seconds` }
-  if (runs.patience === undefined) return { market }
-  // A prover is paid only for its own runs. Until it may vote, a rise in cost would stop settlement (FM-3).
-  return { market: { ...market, patience: minutesText(runs.patience) }, parameters: { minUpdates: 1 } }
+/** The `leaderProofTime` of led runs whose market rules are complete. */
+export const proposeLeaderProofTime = (terms: RollupTerms, workload: Sizing.Workload): number => {
+  const { speed } = workload
+  const planned = Sizing.provingTime(speed, Sizing.forecast(workload, sizesOf(terms)).batch.gas)
+  return leaderProofTimeFor(planned, 1_000 * rulesOf(terms.parameters).leadTime!, speed.encodeTime)
 }
 
 /** @param busyRun the length of a run at twice the traffic */
@@ -80,7 +75,7 @@ function* targetFacts(workload: Sizing.Workload, gasADay: number): Generator<Fac
     : ["a longer target", "saves no gas", "because runs can grow no further"]
 }
 
-/** The next longer target, up to two hours, for which `configure` chooses runs that allow for an absent leader. */
+/** The next longer target, up to two hours, for which a new rollup gets runs that allow for an absent leader. */
 const targetWithAbsence = (led: Sizing.Workload, from: number): number | undefined => {
   for (let target = toWholeMinutes(from); target <= 120 * minute; target += minute) {
     const runs = runsFor(led, target)
@@ -95,9 +90,9 @@ function* absenceWarnings(terms: RollupTerms, workload: Sizing.Workload, wait: n
   const absent = wait + keptTime(terms.parameters)
   if (absent <= target || wait > target || workload.lead !== undefined) return
   const longer = targetWithAbsence(workload, target)
-  const anew = longer === undefined ? "without led runs" : `with --settle-within "${minutesText(longer)}"`
+  const anew = longer === undefined ? "`market.ledRuns` to false" : `\`settleWithin\` to "${minutesText(longer)}"`
   yield `if a leader is absent, its run settles after up to ${spanText(absent)}, which is longer than ` +
-    `\`settleWithin\`. For a new rollup, run \`lignum configure\` again ${anew}. ` +
+    `\`settleWithin\`. For a new rollup, set ${anew}. ` +
     `For a deployed one, raise \`settleWithin\` to "${minutesText(absent)}"`
 }
 

@@ -6,7 +6,7 @@ import { max } from "effect/BigInt"
 import { batchUnit, countText } from "../../domain/BatchWords.ts"
 import { deputyTimeOf } from "../../domain/contracts/Lead.ts"
 import { type MarketRules, rulesOf } from "../../domain/contracts/MarketRules.ts"
-import type { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
+import { defaultParameters, type ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { exactEther } from "../../domain/Ether.ts"
 import { roundedUp } from "../../domain/fees/CostRise.ts"
 import { type L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
@@ -26,7 +26,7 @@ export const ledRunsExplained: string = [
 export function* sharingFacts({ assignedBlocks, leadTime = 0 }: MarketRules): Generator<Fact> {
   if (assignedBlocks) return
   yield leadTime === 0
-    ? ["provers", "race", "and one that withholds proofs takes the others' pay, unless you set `market.ledRuns`"]
+    ? ["provers", "race", "and one that withholds proofs takes the others' pay, because `market.ledRuns` is false"]
     : ["provers", "book runs", "one for each bond. A leader with enough workers proves its run alone"]
 }
 
@@ -55,8 +55,8 @@ export const proposeBond = (parameters: ProtocolParameters, dailyFees: bigint): 
   return rulesOf(parameters).leadTime ? max(roundedUp(daysInBond * dailyFees), parameters.bond) : parameters.bond
 }
 
-export const bondFact = (parameters: ProtocolParameters, bond: bigint): Fact => {
-  const why = bond > parameters.bond ? ": a week's prover fees, because work follows bonds" : ""
+export const bondFact = ({ bond }: ProtocolParameters): Fact => {
+  const why = bond > defaultParameters.bond ? ": a week's prover fees, because work follows bonds" : ""
   return ["bond", exactEther(bond), `for each prover${why}. \`parameters.bond\` is permanent`]
 }
 

@@ -14,7 +14,7 @@ import type { Risk } from "../config/Incentives.ts"
 import { leadName, withChangedRules } from "../config/MarketTerms.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 
-/** With the step that `configure` writes, so many raises reach its ceiling. Each takes an epoch. */
+/** With the default step, so many raises reach the default ceiling. Each takes an epoch. */
 const raises = 3
 
 const votingTime = ({ signalEpoch }: ProtocolParameters): number => 1_000 * raises * signalEpoch
@@ -39,13 +39,7 @@ export const proposeIdle = (
   return Duration.millis(toWholeMinutes(Math.max(wanted, 1_000 * signalIdle)))
 }
 
-export const withIdle = <Terms extends RollupTerms>(terms: Terms, signalIdle: Duration.Duration | undefined): Terms => {
-  if (signalIdle === undefined) return terms
-  const stated = { ...terms, market: { ...terms.market, signalIdle } }
-  return withChangedRules(stated, { signalIdle: Duration.toSeconds(signalIdle) })
-}
-
-/** Also for `deploy`, because the file, the traffic or the proof system may have changed since `configure`. */
+/** For a stated `signalIdle`, or a lead so long that no `signalIdle` suits it. */
 export function* idleWarnings(
   { market, parameters }: Pick<RollupTerms, "market" | "parameters">,
   encodeTime: number = assumedSpeed.encodeTime
@@ -75,7 +69,7 @@ const longestLead = (terms: RollupTerms, encodeTime: number): number | undefined
 export function* heldRunRisks(
   terms: RollupTerms,
   encodeTime: number = assumedSpeed.encodeTime
-): Generator<Omit<Risk, "values">> {
+): Generator<Omit<Risk, "values"> & { readonly isCurable: boolean }> {
   const { leadTime, signalIdle } = rulesOf(terms.parameters)
   if (!leadTime || signalIdle === 0 || fitsTakeover(terms.parameters, encodeTime)) return
   const minutes = longestLead(terms, encodeTime)
@@ -84,7 +78,7 @@ export function* heldRunRisks(
     : `Write \`market.leadTime\` "${minutes} minutes" into rollup.json, and run \`lignum propose upgrade\``
   const problem = `price votes count after ${spanText(1_000 * signalIdle)}, which may be before rivals can settle a run ` +
     "that its leader holds back. So an operator with two bonds can vote the price up"
-  yield { subject: "the lead time", problem, cure: `${cure}.` }
+  yield { subject: "the lead time", problem, cure: `${cure}.`, isCurable: minutes !== undefined }
 }
 
 /**

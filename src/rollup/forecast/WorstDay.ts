@@ -38,6 +38,6 @@ export function* worstDayFacts(plan: Plan): Generator<Fact> {
   const price = highestVote(plan.terms)
   const { total } = dailyCost(loadOf(plan), { ...costTermsOf(plan), price }, plan.gasPrice)
   yield ["price ceiling", shortAmount(price), `the most that provers can vote for. A day then costs ${ether(total)}`]
-  yield ["", "", "to change it, edit `price.ceiling`, or later run `lignum terms change --ceiling PRICE`"]
+  yield ["", "", "to change it, state `price.ceiling`, or later run `lignum terms change --ceiling PRICE`"]
   yield worstDay(plan, price)
 }

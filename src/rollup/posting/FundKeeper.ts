@@ -17,7 +17,7 @@ import { rewardVaultAbi } from "../../chains/l1/contracts/abi.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
 import { TxManager } from "../../chains/l1/account/TxManager.ts"
 import { L1Account } from "../../chains/l1/account/L1Account.ts"
-import type { GasBudget } from "../../chains/l1/account/GasBudget.ts"
+import type { PaymentBudget } from "../config/PaymentBudget.ts"
 import type { PaymentLimit } from "./PaymentLimit.ts"
 import { PostingGetters } from "./PostingGetters.ts"
 import type { PosterState } from "./PosterState.ts"
@@ -30,7 +30,7 @@ export interface FundOptions {
   /** Blocks between checkpoints. With it, deposits include the refund of ancestry proofs. */
   readonly checkpointInterval?: number | undefined
   /** The most that deposits and prover fees may take in 24 hours. Default: no limit. */
-  readonly paymentBudget?: GasBudget | undefined
+  readonly paymentBudget?: PaymentBudget | undefined
 }
 
 const step = "paying into the settlement fund"

@@ -50,7 +50,7 @@ type Posted = DeployedRollup & Required<Omit<PostOptions, "data" | "install" | "
   readonly running: RunningJoin
 }
 
-/** Only a warning, because a `post` without a daily budget can work without its files. */
+/** Only a warning, because a `post` without a stated daily limit can work without its files. */
 const prepareDataFolder = Effect.fnUntraced(
   function*(folder: string) {
     const fs = yield* FileSystem.FileSystem

@@ -35,11 +35,9 @@ const scheduleOfKeys = Effect.fnUntraced(function*(
 
 /** @param config the path of `rollup.json` */
 export const chooseSchedule = Effect.fnUntraced(function*(
-  choice: "capped" | "keys" | "none",
+  choice: "capped" | "none",
   config: string,
   join: JoinFile
 ): Effect.fn.Return<GasSchedule | "none", ConfigurationUnusable, FileSystem.FileSystem> {
-  if (choice === "none") return choice
-  const measured = yield* scheduleOfKeys(config, join)
-  return choice === "capped" ? cappedRates(measured) : measured
+  return choice === "none" ? choice : cappedRates(yield* scheduleOfKeys(config, join))
 })

@@ -119,7 +119,7 @@ describe("lignum check deployment", () => {
 
   live("compares the rules for expensive gas, and finds a short settlement fund", ({ at, chain, configure, deploy, url, wallet }) =>
     Effect.gen(function*() {
-      configure({ market: { highestBaseFee: "10 gwei", advance: "0 wei", assignedBlocks: true } })
+      configure({ market: { highestBaseFee: "10 gwei", advance: "0 wei" } })
       yield* deploy
       const join = JSON.parse(readFileSync(at("join.json"), "utf8"))
       const faultsWith = (parameters) =>
@@ -140,8 +140,8 @@ describe("lignum check deployment", () => {
 
       const { market, ...without } = parameters
       assert.deepStrictEqual(
-        yield* faultsWith({ ...without, market: { ...market, assignedBlocks: false } }),
-        ["market.assignedBlocks is true instead of false"]
+        yield* faultsWith({ ...without, market: { ...market, assignedBlocks: true } }),
+        ["market.assignedBlocks is false instead of true"]
       )
       assert.match((yield* faultsWith(without))[0]!, /^market.refundMaxBaseFee is 10000000000 instead of 0; .*market.signalIdle is \d+ instead of 0$/)
 

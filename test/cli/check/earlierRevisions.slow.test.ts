@@ -9,7 +9,6 @@ import { L1 } from "../../../src/chains/l1/L1.ts"
 import * as ViemL1 from "../../../src/chains/l1/ViemL1.ts"
 import { LedgerSource } from "../../../src/chains/ledger/LedgerSource.ts"
 import { buildContracts } from "../../../src/chains/l1/contracts/ContractBuild.ts"
-import { writeDeployment } from "../../../src/chains/l1/contracts/Deployment.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
@@ -23,7 +22,7 @@ import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { startPeer } from "../../prover/checks/peer.ts"
 import { commandsIn, entries, word } from "../../rollup/deciding.ts"
-import { account, live } from "../../rollup/deploying.ts"
+import { account, live, writeAddresses } from "../../rollup/deploying.ts"
 import { lastLine, lignumHere } from "../lignum.ts"
 
 const contracts = releasedContracts("a59f82e")
@@ -62,7 +61,7 @@ live(
     Effect.gen(function*() {
       const rollup = yield* readRollup(at("rollup.json"))
       const deployment = yield* deployContracts({ ...rollup.contracts, contracts, url, chainId: 31_337, account })
-      yield* writeDeployment(at("addresses.json"), deployment)
+      yield* writeAddresses(at, deployment)
       assert.strictEqual((yield* deploy)?.stateUpdate, deployment.stateUpdate)
 
       const watched = yield* Effect.promise(() => lignumHere(["watch", "--join", at("join.json"), "--l1", url, "--once"]))
@@ -112,7 +111,7 @@ live("the commands wind the first revision's contracts down, and upgrade them", 
     const { checking, json, ok, pass, passDays } = commandsIn(its)
     configure({ validators: [entries[0]] })
     const options = { ...(yield* readRollup(at("rollup.json"))).contracts, contracts, url, chainId: 31_337, account }
-    yield* writeDeployment(at("addresses.json"), yield* deployContracts(options))
+    yield* writeAddresses(at, yield* deployContracts(options))
     yield* its.deploy
     const carry = (...decision) =>
       Effect.promise(async () => {
@@ -186,7 +185,7 @@ for (const { commit, market, name, relayed = "submit", vaultRevision } of revisi
       configure({ validators: [entries[0]], ledger: { url: yield* ledgerWithoutBlocks }, bootstrap, market })
       const options = { ...(yield* readRollup(at("rollup.json"))).contracts, url, chainId: 31_337, account }
       const deployment = yield* deployContracts({ ...options, contracts: releasedContracts(commit) })
-      yield* writeDeployment(at("addresses.json"), deployment)
+      yield* writeAddresses(at, deployment)
       yield* Effect.promise(async () => {
         await ok(deploying)
         assert.match(await ok(checking()), new RegExp(`✓ their code: .*${name} revision[^]*✓ their creation`))

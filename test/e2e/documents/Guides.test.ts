@@ -80,7 +80,7 @@ const listed = {
   "docs/rollup/terms.md": {
     "run by test/rollup/watch/Votes.slow.test.ts, with another floor": [`lignum terms change --ceiling "0.001 gwei"`],
     "run by test/cli/configure.slow.test.ts and test/e2e/promises/Terms.heavy.test.ts, with other values": [
-      `lignum terms change --price "0.01 gwei" --ceiling "0.04 gwei" --in "2 hours"`,
+      `lignum terms change --price "0.01 gwei" --in "2 hours"`,
       "lignum terms show"
     ]
   },

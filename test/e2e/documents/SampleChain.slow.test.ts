@@ -38,15 +38,14 @@ const expectRounded = (cells, values) => {
 }
 
 describe.skipIf(!hasGo)("the sample chain", () => {
-  let printed, rollup, prover
+  let printed, rollup, prover, deployed
   beforeAll(async () => {
-    ;({ printed, prover, rollup } = await Effect.runPromise(Effect.scoped(followGuides)))
+    ;({ deployed, printed, prover, rollup } = await Effect.runPromise(Effect.scoped(followGuides)))
   })
 
   it("has the values of examples/sample-chain", () => {
     const particular = ["$schema", "l1", "validators", "governor", "bootstrap", "source"]
     expect(Struct.omit(example, particular)).toEqual(Struct.omit(rollup, particular))
-    expect(example.source.carryOverflow).toBe(rollup.source.carryOverflow)
     expect(JSON.parse(textOf("examples/sample-chain/keys/manifest.json")).maxBlockGas).toBe(evmWitnessCap)
   })
 
@@ -58,7 +57,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
   })
 
   it("gives a prover the bond and the limits that its guides state", () => {
-    const { bond } = rollup.parameters
+    const { bond } = deployed
     const { dailyBudget, grossDailyBudget } = prover.settling
     const cautious = ["dailyBudget", "grossDailyBudget"].map((name) => valueOf(printed.cautious, `settling.${name}`))
     expectPhrases("docs/prover/money.md", [
@@ -66,7 +65,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
       `a bond of ${bond}`,
       `budgets of ${cautious.join(" and ")}`,
       `last to ${/keep up only to (\S+ gwei)/.exec(printed.oneProvider)[1]}`,
-      `within ${rollup.market.leaderProofTime}`,
+      `within ${deployed.leaderProofTime}`,
       `earns ${valueOf(printed.rivals, "earned")}, and so loses ${/a loss of (\S+ ETH)/.exec(printed.rivals)[1]}`
     ])
     const budgets = `spend ${grossDailyBudget} a day on gas, and ${dailyBudget}`
@@ -105,12 +104,12 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     const twoDigits = (output, name) => `${Number(etherOf(output, name).toPrecision(2))} ETH`
     const [day, once] = [twoDigits(printed.configure, "cost a day"), twoDigits(printed.deploy, "cost to deploy")]
     expectPhrases("README.md", [`costs its team ${day} a day`, `costs ${twoDigits(printed.quiet, "cost a day")}.`])
-    expectPhrases("docs/start/faq.md", [`pays ${once} once`, `a bond of ${rollup.parameters.bond}`])
+    expectPhrases("docs/start/faq.md", [`pays ${once} once`, `a bond of ${deployed.bond}`])
     expectPhrases("docs/rollup/costs.md", [`costs ${day} a day`, `costs ${once} once`])
     expectPhrases("docs/rollup/deployment.md", [`costs ${day} a day`, `needs ${once} to deploy`])
     const lead = `For ${minutesOf(printed.deploy, "lead time")} minutes after the checkpoint`
     for (const page of ["docs/start/design.md", "docs/start/how-it-works.md"]) expectPhrases(page, [lead])
-    expectPhrases("docs/start/design.md", [`have waited ${rollup.market.signalIdle}`])
+    expectPhrases("docs/start/design.md", [`have waited ${deployed.signalIdle}`])
   })
 
   it("has every other amount of ether that the guides state", () => {

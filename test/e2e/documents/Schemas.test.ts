@@ -2,7 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Ajv } from "ajv"
 import { Effect, Schema } from "effect"
-import { globSync, readFileSync, writeFileSync } from "node:fs"
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { describe, expect, it } from "vitest"
 import { readJoinFile, writeJoinFile } from "../../../src/chains/JoinFile.ts"
 import { Scenario } from "../../../src/laboratory/market/Scenario.ts"
@@ -39,6 +39,7 @@ const read = async (name, json) => {
   if (name === "manifest") return run(readKeyFolder("."))
   if (name === "prover") return run(readNodeConfig(file))
   if (name === "scenario") return run(readConfigurationFile(Scenario, file))
+  rmSync("join.json", { force: true })
   writeFileSync("validator.json", (await lignumHere(["validator", "create", "--key-file", "validator.key"])).stdout)
   return run(readRollupFile(file))
 }

@@ -27,7 +27,7 @@ export const configurationPage = (): string =>
 /** A row for each described field below a JSON Schema. A description states a default that the schema cannot. */
 const rowsOf = (schema, prefix = "") =>
   Object.entries(schema.properties ?? {}).filter(([key]) => key !== "$schema").flatMap(([key, field]) => {
-    const below = rowsOf(field, `${prefix}${key}.`)
+    const below = rowsOf(field.anyOf?.[0].const === "none" ? field.anyOf[1] : field, `${prefix}${key}.`)
     if (field.description === undefined) return below
     const [meaning, stated] = field.description.split(". Default: ")
     const choices = field.enum?.length > 1 && typeof field.enum[0] === "string" ? `: ${field.enum.map(code).join(", ")}` : ""

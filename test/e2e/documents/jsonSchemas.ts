@@ -12,6 +12,7 @@ import { annotationOf, hasCheck } from "../../../src/platform/config/TypedValues
 import { CommandManifest } from "../../../src/proofs/command/CommandManifest.ts"
 import { NodeConfig } from "../../../src/prover/node/NodeConfig.ts"
 import { RollupFile } from "../../../src/rollup/config/RollupFile.ts"
+import { waivable } from "../../../src/rollup/config/Stated.ts"
 
 type Json = Record<string, any>
 
@@ -46,11 +47,12 @@ const valueOf = (ast: SchemaAST.AST): Json => {
 
 const fieldOf = (ast: SchemaAST.AST, isPartial: boolean): Json => {
   const usual = defaultOf({ schema: Schema.make(ast) })
+  const description = ast.context?.annotations?.description
   return {
-    description: ast.context?.annotations?.description,
+    description,
     ...jsonSchemaOf(ast, isPartial),
-    // The fields of a section show their own defaults.
-    ...typeof usual !== "object" && { default: usual }
+    // The fields of a section show their own defaults. A description states one that depends on other values.
+    ...typeof usual !== "object" && !/ Default: /.test(description) && { default: usual }
   }
 }
 
@@ -78,14 +80,19 @@ const jsonSchemaOf = (outer: SchemaAST.AST, isPartial = false): Json => {
     : { anyOf: ast.types.map((type) => jsonSchemaOf(type, isPartial)) }
 }
 
-/** Adds what `readRollupFile` does before it decodes: it reads validators' files, and derives a source's genesis and sizes. */
+/** Adds what `readRollupFile` does before it decodes: it reads validators' files, and resolves the defaults. */
 const rollupSchema = (): Json => {
   const schema = jsonSchemaOf(RollupFile.ast)
   const { validators } = schema.properties
   validators.items = { anyOf: [{ type: "string" }, validators.items] }
+  delete schema.properties.market.required
+  for (const name of waivable) {
+    const { description, ...stated } = schema.properties[name]
+    schema.properties[name] = { description, anyOf: [{ const: "none" }, stated] }
+  }
   const sizes = ["blockGas", "blockTime", "checkpointInterval"]
   const required = schema.required.filter((name) => name !== "genesis" && !sizes.includes(name))
-  const anyOf = [{ required: sizes }, { required: ["source", "settleWithin"] }]
+  const anyOf = [{ required: sizes }, { required: ["source"] }]
   return { ...schema, required, anyOf, oneOf: [{ required: ["genesis"] }, { required: ["source"] }] }
 }
 

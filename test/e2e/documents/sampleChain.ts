@@ -105,11 +105,13 @@ export const followGuides = Effect.gen(function*() {
       const price = ["price", ...join, "--l1", l1, "--proving-keys", at("keys"), ...machine]
       printed.price = await run(...price)
       printed.rivals = await run(...price, "--other-provers", "2")
-      const change = ["--price", "0.01 gwei", "--ceiling", "0.04 gwei", "--in", "2 hours"]
+      const change = ["--price", "0.01 gwei", "--in", "2 hours"]
       printed.terms = await run("terms", "change", ...config, ...change)
     } finally {
       validator.killAll()
     }
-    return { printed, rollup: jsonOf("rollup.json"), prover: jsonOf("usual/prover.json") }
+    const { leaderProofTime, parameters: { bond, market } } = jsonOf("join.json").rollup
+    const deployed = { leaderProofTime, bond: `${bond / 1e18} ETH`, signalIdle: `${market.signalIdle / 60} minutes` }
+    return { deployed, printed, rollup: jsonOf("rollup.json"), prover: jsonOf("usual/prover.json") }
   })
 })

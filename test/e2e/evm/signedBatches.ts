@@ -9,6 +9,7 @@ import { postRollup, startValidator } from "../../../src/rollup/index.ts"
 import { lignumHere } from "../../cli/lignum.ts"
 import { until } from "../../support/until.ts"
 import { openStage, team } from "../promises/storedRollup.ts"
+import { withStatedMarket } from "../../../bench/rig/statedMarket.ts"
 
 const run = Effect.fnUntraced(function*(...words) {
   const { code, stderr, stdout } = yield* Effect.promise(() => lignumHere(words))
@@ -45,7 +46,7 @@ export const startValidators = Effect.fnUntraced(function*({ nodes, rollup, sche
   writeFileSync(
     at("rollup.json"),
     JSON.stringify({
-      ...rollup,
+      ...withStatedMarket(rollup),
       l1: { url: l1, chainId: 31_337, keyFile: "l1.key" },
       source: { ...rollup.source, schedule: schedule.surcharges, witnesses: false },
       validators: urls.map((_, i) => `v${i}.json`),

@@ -11,7 +11,7 @@ const floor = parseGwei("0.001")
 /** Proving costs twice the floor, and one prover's flag raises the price within seconds. */
 export const dearProofs = {
   rollup: {
-    market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, minPot: "0 ETH", signalIdle: "0 seconds" },
+    market: { highestBaseFee: "100 gwei", verifierGas: { update: 280_000 }, ledRuns: false, minPot: "0 ETH", signalIdle: "0 seconds" },
     parameters: { signalEpoch: "20 seconds", signalCap: "100 %", minUpdates: 1 }
   },
   source: { signalDelay: "10 seconds" },

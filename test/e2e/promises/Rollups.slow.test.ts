@@ -63,9 +63,13 @@ const govern = Effect.fnUntraced(function*({ at, chain, l1 }, file) {
 /** The contracts that an earlier release has created, named or installed leave no doubt. */
 const expectTrusted = Effect.fnUntraced(function*({ at, l1 }) {
   const flags = ["--l1", l1, "--keys", at("keys"), "--json"]
-  const { checks } = lastLine(yield* succeeding("check", "deployment", at("join.json"), ...flags))
+  const check = ["check", "deployment", at("join.json"), ...flags]
+  yield* succeeding(...check, "--as-prover")
+  const { checks } = lastLine(yield* Effect.promise(() => lignumHere(check)))
   const trust = checks.filter(({ subject }) => /their creation|the upgrades|the verifiers' code/.test(subject))
   expect(trust.map(({ reason, result, severity }) => result === "ok" && !severity || reason)).toEqual([true, true, true])
+  const failed = checks.filter(({ result, subject }) => result === "missing" && !/price ceiling|age bonus/.test(subject))
+  expect(failed).toEqual([])
 })
 
 describe("format 3", () => {
@@ -76,6 +80,31 @@ describe("format 3", () => {
       yield* expectTrusted(stage)
     })
   }
+
+  stored(
+    "the team's check of a sequencer without a ceiling fails, until the team takes the named step",
+    restoreRollup(3, "sequencer-0.10.0"),
+    function*({ at }) {
+      const ceilingCheck = Effect.promise(async () => {
+        const { checks } = lastLine(await lignumHere(["check", "deployment", "--config", at("rollup.json"), "--json"]))
+        return checks.find(({ subject }) => subject === "the price ceiling")
+      })
+      const { cure, result } = yield* ceilingCheck
+      expect(result).toBe("missing")
+      const [, ceiling] = /`price.ceiling` "(.+?)"/.exec(cure)
+      const file = JSON.parse(readFileSync(at("rollup.json"), "utf8"))
+      writeFileSync(at("rollup.json"), JSON.stringify({ ...file, price: { ceiling } }))
+      yield* deployRollup(at("rollup.json"))
+      expect(yield* ceilingCheck).toBeUndefined()
+    }
+  )
+
+  stored("the defaults of 0.10.0's `configure` pass the team's check, and `deploy` changes nothing", restoreRollup(3, "recommended"), function*({ at }) {
+    const before = readFileSync(at("join.json"), "utf8")
+    yield* succeeding("check", "deployment", "--config", at("rollup.json"))
+    yield* deployRollup(at("rollup.json"))
+    expect(readFileSync(at("join.json"), "utf8")).toBe(before)
+  })
 
   stored("a sequencer keeps its blocks, files and waiting input, and posts the next checkpoint", restoreRollup(3, "sequencer"), function*({ at, chain }) {
     const before = yield* Effect.promise(() => chain.getBlockNumber({ cacheTime: 0 }))

@@ -17,7 +17,7 @@ export const rollup = {
 }
 
 export const settingOf = (gwei: number, scenario = {}, terms = {}, system = builtInSystems.groth16) => {
-  const draft = Effect.runSync(draftOf(documentOf("rollup.json", { ...rollup, ...terms }), 2))
+  const draft = Effect.runSync(draftOf(documentOf("rollup.json", { ...rollup, ...terms }), undefined))
   const baseFees = () => BigInt(Math.round(1e9 * gwei))
   return { draft, terms: draft.terms, system, scenario: Schema.decodeSync(Scenario)({ ...scenario, l1: { fork: "Osaka", ...scenario.l1 } }), baseFees }
 }

@@ -18,6 +18,7 @@ it.each([
   const { blockGas = 1e9, floor = 10n ** 6n, keyFile = "l1.key", url = "https://a.example,https://b.example" } = given
   write("l1.key", `0x${"01".repeat(32)}`)
   const validators = [await run(provideValidatorKey(at("validator.key")))]
-  const found = await run(likelyMistakes({ blockGas, validators, l1: { keyFile, url }, price: { floor } }, at))
-  expect(found).toEqual(expected.map((text) => expect.stringMatching(text)))
+  const { all, grave } = await run(likelyMistakes({ blockGas, validators, l1: { keyFile, url }, price: { floor } }, at))
+  expect(all).toEqual(expected.map((text) => expect.stringMatching(text)))
+  expect(grave).toEqual(given.url === undefined ? all : [])
 })

@@ -22,7 +22,7 @@ afterAll(() => void server.close())
 const writeKeys = (changes) => void write("keys/manifest.json", { ...manifestJson, ...changes })
 beforeEach(() => writeKeys({}))
 
-const sourceWith = (gas, blockTime = "2 seconds") => ({ kind: "evm", traffic: { blockTime, gas } })
+const sourceWith = (gas, blockTime = "2 seconds") => ({ kind: "evm", witnesses: false, carryOverflow: false, traffic: { blockTime, gas } })
 const fileWith = (changes) => write("rollup.json", { ...rollupJson, source: sourceWith(45e6), ...changes })
 const sizesFor = async (changes, node?) => sizesOf((await run(readTerms(fileWith(changes), node))).terms)
 const studyOf = (changes, scenario = {}, node?) => {
@@ -65,7 +65,12 @@ describe("the sample of a chain", () => {
 describe("`settleWithin`", () => {
   it("derives all sizes from the node", async () => {
     const settling = { blocksPerUpdate: 64, maxBlocks: 64 }
-    expect(await sizesFor({ source: { kind: "evm" } }, url)).toEqual({ blockGas: 1e9, blockTime: 36_000, checkpointInterval: 64, settling })
+    const source = { kind: "evm", witnesses: false }
+    expect(await sizesFor({ source }, url)).toEqual({ blockGas: 1e9, blockTime: 36_000, checkpointInterval: 64, settling })
+  })
+
+  it("keeps an EVM's batches within the cap of their witnesses, although the key folder states none", async () => {
+    expect((await sizesFor({ source: { kind: "evm" } }, url)).blockGas).toBe(95e6)
   })
 
   it.each([
@@ -81,8 +86,8 @@ describe("`settleWithin`", () => {
   it("keeps what the file states, and what is deployed", async () => {
     expect(await sizesFor({ blockGas: 500e6 })).toMatchObject({ blockGas: 500e6, blockTime: 20_000 })
     const settling = { blocksPerUpdate: 4, maxBlocks: 8 }
-    write("join.json", { rollup: { blockGas: "1000", blockTime: "7 seconds", checkpointInterval: 2 }, settling })
-    expect(await sizesFor({})).toEqual({ blockGas: 1_000, blockTime: 7_000, checkpointInterval: 2, settling })
+    write("join.json", { rollup: { ...leastJoin.rollup, blockGas: "1000", blockTime: "7 seconds", checkpointInterval: 2 }, settling })
+    expect(await sizesFor({ market: undefined })).toEqual({ blockGas: 1_000, blockTime: 7_000, checkpointInterval: 2, settling })
   })
 
   it("makes no batch that outlasts `timeouts.prove`, and warns of a stated one", async () => {
@@ -112,7 +117,7 @@ describe("`settleWithin`", () => {
 describe("the simulator", () => {
   it("makes more batches of more demand, and advises sizes that keep up", async () => {
     writeKeys({ maxBlocks: 16 })
-    const { cases: [only], sizing } = await answerOf({ ...byHand, source: { kind: "evm" } }, { demand: { targets: 22.5 } })
+    const { cases: [only], sizing } = await answerOf({ ...byHand, source: { kind: "evm", witnesses: false } }, { demand: { targets: 22.5 } })
     expect(only.blocks * only.meanUse).toBeCloseTo(20 * 22.5)
     expect([only.isLate, only.changed.isLate]).toEqual([true, false])
     expect(sizing.warnings[0]).toMatch(/falls behind for ever.*"blockGas":1000000000/)
@@ -125,10 +130,11 @@ describe("the simulator", () => {
 
   it("warns that it leaves a change of terms out", async () => {
     write("join.json", leastJoin)
-    expect((await studyOf(byHand)).warnings).toEqual([])
+    const deployed = { ...byHand, market: undefined }
+    expect((await studyOf(deployed)).warnings).toEqual([])
     const changes = [{ fromBatch: 9, floor: "0.01 gwei", blockGas: 120e6, blockTime: "1 minute" }]
     write("terms.json", { registry: leastJoin.registry, genesis: leastJoin.genesis, changes })
-    expect((await studyOf(byHand)).warnings).toEqual([expect.stringContaining("changes the terms from batch 9 on")])
+    expect((await studyOf(deployed)).warnings).toEqual([expect.stringContaining("changes the terms from batch 9 on")])
   })
 
   it("says what a sequencer turns away", async () => {

@@ -169,7 +169,7 @@ governed("CP-7, ST-10: post carries out an early revert, and installs only the s
 governed("CP-5: the role moves to another Safe, and each command shows who governs", {}, async (its) => {
   const { checking, deploying, edit, govern, ok, proposing, refused, safe } = its
   const next = await createSafe(its)
-  assert.match(await ok(deploying), new RegExp(`WARN .*l1.dailyPayments[^]*${safe}, a Safe that needs 2 of 3 owners`))
+  assert.match(await ok(deploying), new RegExp(`${safe}, a Safe that needs 2 of 3 owners`))
   assert.include(await refused(proposing("governor", "--accept")), "no offer")
   assert.include(await govern("governor", "--to", team), `WARNING: on this L1, ${team} is an address at which nothing is deployed`)
   assert.include(await govern("governor", "--withdraw"), `${team} can no longer accept`)

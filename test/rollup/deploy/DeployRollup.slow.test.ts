@@ -19,8 +19,8 @@ describe("lignum deploy", () => {
       assert.strictEqual(yield* sent, transactions)
       assert.isFalse(existsSync(at("deployment.json")))
       const deployment = yield* readDeployment(at("addresses.json"))
-      assert.deepStrictEqual({ ...(yield* readDeployment(at("join.json"))), defaults: 2 }, { ...deployment })
-      assert.notProperty(JSON.parse(readFileSync(at("join.json"), "utf8")), "defaults", "older nodes refuse that field")
+      assert.deepStrictEqual({ ...(yield* readDeployment(at("join.json"))), values: deployment.values }, { ...deployment })
+      assert.notProperty(JSON.parse(readFileSync(at("join.json"), "utf8")), "values", "nodes of 0.10.0 refuse that field")
       const { parameters, price } = joinFile!.rollup
       const { bond, idleFallback, shares, signalMax, signalQuorum, turnLength } = parameters
       assert.deepStrictEqual([idleFallback, turnLength, signalQuorum, signalMax, shares.leaf], [7_200, 1_800, 4_000, 4_000_000, 7_000])
@@ -45,7 +45,8 @@ describe("lignum deploy", () => {
         assert.include((yield* Effect.flip(deployRollup(at("rollup.json"), true))).message, registry)
         assert.isFalse(existsSync(at("addresses.json")))
         yield* deploy
-        assert.deepStrictEqual([read("addresses.json"), read("join.json"), yield* sent], [addresses, join, transactions])
+        assert.deepStrictEqual([read("join.json"), yield* sent], [join, transactions])
+        assert.strictEqual(read("addresses.json"), addresses.replace(/,\s+"reserve": "\d+ wei"/, ""))
         assert.isFalse(existsSync(at("replaced")))
         configure({ ledger: { url: "http://ledger.example" } })
         yield* deploy
@@ -174,7 +175,7 @@ describe("lignum deploy", () => {
         const run = yield* Effect.forkChild(deploy)
         yield* Effect.sync(() => existsSync(at("deployment.json"))).pipe(Effect.delay("20 millis"), Effect.repeat({ until: (started) => started }))
         yield* Fiber.interrupt(run)
-        configure({ parameters: {} })
+        configure({ parameters: { bond: "3 ETH" } })
         assert.match(yield* refusal, /another account, configuration.*delete .*deployment\.json/)
 
         // Takes the place of the first contract's transaction.
@@ -234,8 +235,8 @@ live("a new rollup gets today's defaults for the price, and keeps them", ({ depl
 
 live("a rollup with the first defaults keeps them, though its file names none", ({ at, deploy, url }) =>
   Effect.gen(function*() {
-    const { contracts: { defaults: _, ...contracts } } = yield* readRollup(at("rollup.json"))
-    const parameters = { ...contracts.parameters, signalEpoch: 3_600 }
+    const { contracts } = yield* readRollup(at("rollup.json"))
+    const parameters = { ...contracts.parameters, bonusCap: 10n ** 15n, signalEpoch: 3_600, signalStep: 1_250_000 }
     yield* writeDeployment(at("addresses.json"), yield* deployContracts({ ...contracts, parameters, url, chainId: 31_337, account }))
     for (const { rollup } of [yield* deploy, yield* deploy]) {
       assert.deepStrictEqual([rollup.parameters.signalEpoch, rollup.price.backlogStep], [3_600, rollup.price.target])

@@ -20,11 +20,11 @@ describe("what `configure` prints of the cap", () => {
     return [...capFacts({ terms, workload, gasPrice: { baseFee: 10n ** 9n } })].map((fact) => fact.join(" "))
   }
 
-  it("is its cost, the stall that it prevents, and how to overrule it", () => {
+  it("is its cost, and the stall that it prevents", () => {
     const setting = chainOf(15e6, capped)
     expect(setting.terms.blockGas).toBe(evmWitnessCap)
     expect(factsOf(setting)).toEqual([
-      expect.stringMatching(/^batch cap 95 million gas .*add `blockGas` to rollup.json/),
+      expect.stringMatching(/^batch cap 95 million gas .*`maxBlockGas`/),
       expect.stringMatching(/costs a day 0\.\d+ ETH for [\d.]+ million gas more on L1 than batches of 590 million gas/),
       expect.stringMatching(/prevents \d+ h .* instead of (1 h )?\d+ min/)
     ])

@@ -15,7 +15,7 @@ const gwei = 10n ** 9n
 const eth = 10n ** 18n
 const { ultrahonk } = builtInSystems
 
-const sequenced = { blockGas: 22_000, blockTime: "12 seconds", checkpointInterval: 4, market: { highestBaseFee: "100 gwei" } }
+const sequenced = { blockGas: 22_000, blockTime: "12 seconds", checkpointInterval: 4, market: { ledRuns: false } }
 
 const planOf = async (json, traffic?) => {
   const terms = withMarketRules((await run(readTerms(write("rollup.json", json)))).terms, ultrahonk)
@@ -66,7 +66,7 @@ describe("a day's cost", () => {
   })
 
   it("assumes Amsterdam unless L1 has told its fork", async () => {
-    const plan = { ...await planOf({ ...sequenced, market: undefined }), fork: undefined }
+    const plan = { ...await planOf({ ...sequenced, market: "none" }), fork: undefined }
     expect(costOf(plan).posting).toBe(1_800n * 350_200n * gwei)
     expect(textOf(plan)).toContain("L1's fork Amsterdam is assumed")
     expect(textOf({ ...plan, fork: "Osaka", isForkAssumed: false })).toContain("Osaka sets these gas costs. Amsterdam raises")
@@ -78,7 +78,7 @@ describe("a day's cost", () => {
   })
 
   it("has neither refunds nor a spike without a settlement fund", async () => {
-    const plan = await planOf({ ...sequenced, market: undefined })
+    const plan = await planOf({ ...sequenced, market: "none" })
     expect(costOf(plan)).toMatchObject({ refunds: 0n, topUps: 0n, posting: 1_800n * 245_400n * gwei })
     expect(textOf(plan)).not.toMatch(/spike|small pots/)
   })

@@ -4,7 +4,7 @@ import { usualSetting } from "../../../bench/market/usual.ts"
 import { cureOf } from "../../../src/domain/Condition.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { withFloor } from "../../../src/laboratory/market/Variants.ts"
-import { changeWarnings, draftWarnings, incentiveRisks } from "../../../src/rollup/config/Incentives.ts"
+import { addedRisks, draftWarnings, incentiveRisks } from "../../../src/rollup/config/Incentives.ts"
 import { worstDayFacts } from "../../../src/rollup/forecast/WorstDay.ts"
 import { conditionsOf } from "../../../src/rollup/watch/Findings.ts"
 import { config, summaryOf } from "../watch/readings.ts"
@@ -12,7 +12,7 @@ import { config, summaryOf } from "../watch/readings.ts"
 const { terms, workload } = marketOf(configured(usualSetting(1), true))
 const { blockGas, parameters, price } = terms
 
-it("what configure writes is no risk, and each unsafe value is one", () => {
+it("the defaults are no risk, and each unsafe value is one", () => {
   const risks = (change) => [...incentiveRisks({ ...parameters, ...change }, { ...price, blockGas, ...change })].map(({ subject }) => subject)
   expect(risks({ schedule: { MODEXP: 3, L1_RECEIPT_KIB: 9_000 } })).toEqual([])
   expect(risks({ schedule: { MODEXP: 5 } })).toEqual(["the gas schedule"])
@@ -21,22 +21,25 @@ it("what configure writes is no risk, and each unsafe value is one", () => {
 })
 
 it("a new deployment with unsafe values learns what to write", () => {
-  expect(draftWarnings(parameters, { ...price, blockGas })).toEqual([])
-  const warnings = draftWarnings({ ...parameters, bonusCap: 7n * 10n ** 15n }, { floor: 10n ** 6n, blockGas: 1e9 })
-  expect(warnings.join()).toMatch(/write `price.ceiling` "0.004 gwei".*write `parameters.bonusCap` "0.0001 ETH"/)
+  expect(draftWarnings({ ...terms, source: {} })).toEqual([])
+  const unsafe = { parameters: { ...parameters, bonusCap: 7n * 10n ** 15n }, price: { floor: 10n ** 6n }, blockGas: 1e9 }
+  for (const source of [{}, undefined]) {
+    expect(draftWarnings({ ...unsafe, source }).join()).toMatch(/write `price.ceiling` "0.004 gwei".*write `parameters.bonusCap` "0.0001 ETH"/)
+  }
 })
 
 it.each([
   ["a higher floor and ceiling", { floor: 2n * price.floor, ceiling: 2n * price.ceiling }, []],
   ["a lower ceiling", { ceiling: price.floor }, []],
-  ["only a higher floor", { floor: 3n * price.floor }, ["the ceiling stays"]],
+  ["only a higher floor", { floor: 3n * price.floor }, []],
   ["only a lower floor", { floor: price.floor / 10n }, ["limits no vote", "the age bonus"]],
   ["a ceiling in the wrong unit", { ceiling: 10n ** 9n * price.ceiling }, ["limits no vote"]],
   ["no ceiling", { ceiling: undefined }, ["there is none"]]
 ])("a change of terms to %s warns of the risks that it adds", (_, change, words) => {
   const after = { ...price, blockGas, ...change }
-  expect([...changeWarnings(parameters, { ...price, blockGas }, after)]).toEqual(words.map((word) => expect.stringContaining(word)))
-  expect([...changeWarnings(parameters, after, after)]).toEqual([])
+  const added = addedRisks(parameters, { ...price, blockGas }, after).map(({ problem, subject }) => `${subject}: ${problem}`)
+  expect(added).toEqual(words.map((word) => expect.stringContaining(word)))
+  expect(addedRisks(parameters, after, after)).toEqual([])
 })
 
 it("the ceiling is four floors, also after the simulator has advised another floor", () => {

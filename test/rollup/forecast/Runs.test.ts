@@ -115,7 +115,7 @@ describe("the forecast of led runs", () => {
         return (await Effect.runPromise(seatIn(setting, surroundings))).honest.longestWait
       }
       const short = settingOf({ ...chain, settleWithin })
-      const [, anew, deployed] = /--settle-within "(.+?)".*`settleWithin` to "(.+?)"/.exec(warningsOf(short).join())
+      const [, anew, deployed] = /`settleWithin` to "(.+?)".*`settleWithin` to "(.+?)"/.exec(warningsOf(short).join())
       const raised = { ...short, terms: { ...short.terms, settleWithin: Duration.fromInputUnsafe(deployed) } }
       const again = settingOf({ ...chain, settleWithin: anew })
       expect([warningsOf(again), warningsOf(raised)]).toEqual([[], []])

@@ -4,13 +4,14 @@ import { configured, likeBase } from "../../../bench/market/configured.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { withChangedRules } from "../../../src/rollup/config/MarketTerms.ts"
-import { heldRunRisks, idleWarnings, proposeIdle, voteFacts, withIdle } from "../../../src/rollup/forecast/VoteTime.ts"
+import { heldRunRisks, idleWarnings, proposeIdle, voteFacts } from "../../../src/rollup/forecast/VoteTime.ts"
 
 const withoutIdle = (ledRuns) => {
   const setting = configured(usualSetting(1), ledRuns, {}, { ...likeBase, hasShortRuns: true })
   return marketOf({ ...setting, terms: { ...setting.terms, market: Struct.omit(setting.terms.market, ["signalIdle"]) } }).terms
 }
 const [led, open] = [true, false].map(withoutIdle)
+const withIdle = (terms, signalIdle) => withChangedRules({ ...terms, market: { ...terms.market, signalIdle } }, { signalIdle: Duration.toSeconds(signalIdle) })
 const warningOf = (terms, seconds) => [...idleWarnings(terms, 1_000 * seconds)].join()
 
 it("a file without signalIdle keeps its contracts, and the open race needs none", () => {

@@ -192,6 +192,24 @@ test("fees above the daily limit are paid as earlier payments become a day old, 
   assert.isEmpty(yield* unpaid)
 })
 
+test("a derived limit follows a higher price at once, and a lower one once the last day's payments have aged", function*() {
+  let limit = 4n
+  const paymentBudget = { ...budgetInMemory(0n), derivedFrom: () => Effect.sync(() => limit) }
+  const { account, chain } = yield* start(all(sound), undefined, { paymentBudget })
+  const paid = Effect.map(Effect.flatMap(account.blockNumber, modelGetters(chain).stateAt), ({ paid }) => paid)
+  yield* pass("9 minutes")
+  assert.strictEqual(yield* paid, 4n)
+  limit = 6n
+  yield* pass("7 minutes")
+  assert.strictEqual(yield* paid, 6n)
+
+  limit = 1n
+  const earlier = { account: account.address, nonce: -1, worst: 50n, cost: 50n, limit: 58n, at: yield* Clock.currentTimeMillis }
+  yield* paymentBudget.write([...yield* paymentBudget.read, earlier])
+  yield* pass("7 minutes")
+  assert.strictEqual(yield* paid, 8n)
+})
+
 const certified = ({ checkpoints: [checkpoint] }) => {
   const digest = checkpointDigest({ chainId: 1n, registry, epoch: 0n }, checkpoint.id)
   const certificate = certifyDigest(digest, new Map(keys.map(({ secretKey }, seat) => [seat, secretKey])))

@@ -5,14 +5,13 @@ import { Effect, Fiber } from "effect"
 import { readFileSync } from "node:fs"
 import { toHex } from "viem"
 import { readJoinFile } from "../../../src/chains/JoinFile.ts"
-import { writeDeployment } from "../../../src/chains/l1/contracts/Deployment.ts"
 import { refundChecks } from "../../../src/prover/checks/LivenessCheck.ts"
 import { deploy } from "../../../src/rollup/creation/Deploy.ts"
 import { readDeployable } from "../../../src/rollup/deploy/Deployable.ts"
 import { RpcRefusal, startHostileProvider } from "../../e2e/attacks/hostileProvider.ts"
 import { releasedContracts } from "../../chains/l1/releasedContracts.ts"
 import { commandsIn } from "../deciding.ts"
-import { account, genesis, live } from "../deploying.ts"
+import { account, genesis, live, writeAddresses } from "../deploying.ts"
 import { assertCovered, startSettling, usual, writeBlindKeys } from "../refunded.ts"
 
 const market = { highestBaseFee: "100 gwei" }
@@ -86,7 +85,7 @@ live("a rollup of version 0.2.0 keeps its refund, until a successor also refunds
     its.configure({ ...usual, market, parameters, proofSystems, checkpointInterval: 64 })
     const { options } = yield* readDeployable(its.at("rollup.json"))
     const deployment = yield* deploy({ ...options, contracts: releasedContracts("8ac1db2a") })
-    yield* writeDeployment(its.at("addresses.json"), deployment)
+    yield* writeAddresses(its.at, deployment)
     yield* Effect.promise(async () => {
       await ok(deploying)
       assert.doesNotHaveAnyKeys(json("join.json").rollup.parameters.market, ["refunds", "vaultRevision"])

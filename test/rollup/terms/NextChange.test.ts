@@ -23,9 +23,10 @@ const survey = {
 }
 
 it.each([
-  ["an hour at the real pace, and keeps the other values", { floor: 7n }, {}, change(771, { floor: 7n, ceiling: 2_000n })],
-  ["the batch after a checkpoint", { ceiling: "none", notice: Duration.seconds(1) }, {}, change(53)],
-  ["a past batch with --replace", { ceiling: "none", fromBatch: 41, replace: true }, {}, change(41)]
+  ["an hour at the real pace, and moves the ceiling with the floor", { floor: 7n }, {}, change(771, { floor: 7n, ceiling: 14n })],
+  ["the batch after a checkpoint", { ceiling: 3_000n, notice: Duration.seconds(1) }, {}, change(53, { ceiling: 3_000n })],
+  ["a past batch with --replace", { ceiling: 3_000n, fromBatch: 41, replace: true }, {}, change(41, { ceiling: 3_000n })],
+  ["a ceiling for terms that had none", { blockGas: 50 }, { changes: [], validators: having([]) }, change(771, { blockGas: 50, ceiling: 4_000n })]
 ])("takes %s", (_, request, facts, expected) => {
   expect(Result.merge(nextChange({ ...survey, ...facts }, request))).toEqual(expected)
 })
@@ -35,7 +36,7 @@ it.each([
   ["--replace needs", { floor: 7n, replace: true }, {}],
   ["both say when", { floor: 7n, fromBatch: 60, notice: Duration.zero }, {}],
   ["shorter --block-time", { blockTime: Duration.days(3_650) }, {}],
-  ["below the floor", { floor: 3_000n }, {}],
+  ["below the floor", { floor: 3_000n, ceiling: 2_000n }, {}],
   ["already have these terms", { floor: 1_000n }, {}],
   ["no validator tells", { floor: 7n }, { newest: undefined }],
   ["terms.json lacks", { floor: 7n }, { changes: [] }]

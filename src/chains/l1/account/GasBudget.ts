@@ -4,7 +4,7 @@
  */
 import { Clock, Effect, FileSystem, Schema } from "effect"
 import { Address } from "../../../domain/Hash.ts"
-import { type Cost, countedCost, day } from "../../../domain/outbox/Budget.ts"
+import { countedCost, day } from "../../../domain/outbox/Budget.ts"
 import { readConfigurationFile, writeJson } from "../../../platform/config/ConfigurationFile.ts"
 import { L1StepFailed } from "./AccountSteps.ts"
 
@@ -17,6 +17,8 @@ const Entry = Schema.Struct({
   worst: Amount,
   /** What counts: the worst cost, until a receipt shows less. */
   cost: Amount,
+  /** The limit under which it was paid, if that limit follows the rollup's terms. */
+  limit: Schema.optionalKey(Amount),
   /** Milliseconds since 1970. */
   at: Schema.Int
 })
@@ -64,12 +66,12 @@ export const budgetInFile = Effect.fnUntraced(function*(daily: bigint, path: str
 const isIn = (slot: Slot) => ({ account, nonce }: Entry) => account === slot.account && nonce === slot.nonce
 
 /** What the account's other nonces count. L1 includes only one transaction with each. */
-export const spendingsBeside = (budget: GasBudget | undefined, slot: Slot): Effect.Effect<ReadonlyArray<Cost>, L1StepFailed> =>
+export const spendingsBeside = (budget: GasBudget | undefined, slot: Slot): Effect.Effect<ReadonlyArray<Entry>, L1StepFailed> =>
   budget === undefined
     ? Effect.succeed([])
     : Effect.map(budget.read, (entries) => entries.filter((entry) => entry.account === slot.account && !isIn(slot)(entry)))
 
-const rewrite = Effect.fnUntraced(function*(budget: GasBudget, slot: Slot, count: (worst: bigint) => Pick<Entry, "worst" | "cost">) {
+const rewrite = Effect.fnUntraced(function*(budget: GasBudget, slot: Slot, count: (worst: bigint) => Pick<Entry, "cost" | "limit" | "worst">) {
   const at = yield* Clock.currentTimeMillis
   const entries = (yield* budget.read).filter((entry) => Math.abs(at - entry.at) < day)
   const entry = { ...slot, ...count(entries.find(isIn(slot))?.worst ?? 0n), at }
@@ -77,10 +79,10 @@ const rewrite = Effect.fnUntraced(function*(budget: GasBudget, slot: Slot, count
 })
 
 /** Counts a transaction at its worst cost, before it is sent. */
-export const countSigned = (budget: GasBudget, slot: Slot, cost: bigint): Effect.Effect<void, L1StepFailed> =>
+export const countSigned = (budget: GasBudget, slot: Slot, cost: bigint, limit?: bigint): Effect.Effect<void, L1StepFailed> =>
   rewrite(budget, slot, (before) => {
     const worst = cost > before ? cost : before
-    return { worst, cost: worst }
+    return { worst, cost: worst, ...limit !== undefined && { limit } }
   })
 
 /** Counts a transaction by its receipt. */

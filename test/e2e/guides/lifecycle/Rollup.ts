@@ -42,7 +42,7 @@ export class Rollup extends Machines {
     await each(this.validators, (name) => this.newValidator(name))
     const configure = `lignum configure ${this.validators.map((name) => `${name}.json`).join(" ")} --keys ${keys} ` +
       `--source "$L2" --l1 "$L1" --price "0.01 gwei" --settle-within "10 minutes" --governor ${this.governor} ` +
-      `--strangers yes --first-peer ${peer}`
+      `--traffic "100000 gas every 2 s" --first-peer ${peer}`
     await this.l1.fund(accountIn(await this.run("team", configure)))
     // Each batch costs CPU time in seven daemons, so they are few.
     const sizes = { blockTime: "3 minutes", blockGas: 55e6, checkpointInterval: 2, settling: { blocksPerUpdate: 2, maxBlocks: 8 } }

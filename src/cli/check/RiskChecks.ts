@@ -1,0 +1,59 @@
+/**
+ * The unsafe values of a deployed rollup. Its team can cure each with one step, so the team's check fails on it.
+ * A prover cannot, and loses nothing by them, so it gets a warning.
+ */
+import { Effect, type FileSystem } from "effect"
+import { type JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
+import { whyNotUltraHonk } from "../../domain/BuiltInSystems.ts"
+import { batchCapOf } from "../../domain/source/BatchCap.ts"
+import { firstRulesOf, type TermChange, termsAt } from "../../domain/source/Terms.ts"
+import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { batchAboveCap } from "../../rollup/config/CapWords.ts"
+import { incentiveRisks, type Risk, sequencerRisks } from "../../rollup/config/Incentives.ts"
+import { readTermsIfAny, termsBeside } from "../../rollup/terms/TermsFile.ts"
+import { type Check, Finding, Unchecked } from "./Findings.ts"
+
+type Unsafe = Omit<Risk, "values">
+
+export const riskCheck = ({ cure, problem, subject }: Unsafe, mustCure: boolean): Check =>
+  mustCure
+    ? { subject, look: new Finding({ problem, advice: { cure } }) }
+    : { subject, look: Effect.void, caution: Effect.succeed({ problem, cure }) }
+
+function* sourceRisks(join: JoinFile, terms: TermChange, maxBlockGas: number | undefined): Generator<Unsafe> {
+  yield* incentiveRisks(join.rollup.parameters, terms)
+  const cap = batchCapOf(join.source, maxBlockGas)
+  if (terms.blockGas <= cap) return
+  const { cure, text } = batchAboveCap(terms.blockGas, cap)
+  yield { subject: "the size of batches", problem: text, cure }
+}
+
+const systemRisks = ({ chainId, proofSystems }: JoinFile): ReadonlyArray<Unsafe> =>
+  Object.keys(proofSystems).flatMap((system) => whyNotUltraHonk(system, chainId) ?? []).map((problem) => {
+    const cure = "The team names another key folder in `proofSystems`, and runs `lignum propose upgrade`."
+    return { subject: "the proof system", problem, cure }
+  })
+
+export interface RiskOptions {
+  readonly asProver: boolean
+  /** The key folder's cap on a batch's gas. */
+  readonly maxBlockGas: number | undefined
+}
+
+/** Judges the newest terms, and the parameters in `join.json`, because `rollup.json` may be a draft. */
+export const riskChecks = Effect.fnUntraced(function*(
+  file: string,
+  { asProver, maxBlockGas }: RiskOptions
+): Effect.fn.Return<ReadonlyArray<Check>, ConfigurationUnusable, FileSystem.FileSystem> {
+  const join = yield* Effect.orElseSucceed(readJoinFile(file), () => undefined)
+  if (join === undefined) return []
+  const { parameters, price } = join.rollup
+  const changes = yield* readTermsIfAny(termsBeside(file), join)
+  const terms = termsAt(firstRulesOf(join), changes, Infinity)
+  // Provers need no terms.json, so they usually see the terms of the deployment.
+  const hint = changes.length > 0 ? "" : " If the team has changed the terms, put its terms.json beside join.json."
+  const ofTerms = join.source === undefined
+    ? sequencerRisks(parameters, terms, price.backlogStep > 0n)
+    : Array.from(sourceRisks(join, terms, maxBlockGas), (risk) => ({ ...risk, cure: risk.cure + hint }))
+  return [...ofTerms, ...systemRisks(join)].map((risk) => riskCheck(risk, !asProver))
+}, Effect.catch(({ message }) => Effect.succeed([{ subject: "the incentives", look: new Unchecked({ reason: message }) }])))

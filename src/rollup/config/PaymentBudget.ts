@@ -1,0 +1,65 @@
+/**
+ * The limit of what a rollup's account pays to provers in 24 hours: the team's own figure, or else the most that an
+ * honest day can cost under the current terms.
+ */
+import { Effect, type FileSystem } from "effect"
+import { max } from "effect/BigInt"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { budgetInFile, budgetInMemory, type GasBudget } from "../../chains/l1/account/GasBudget.ts"
+import { mostInHonestDay } from "../../domain/fees/HonestDay.ts"
+import { standingChanges, type TermChanges, termsAt } from "../../domain/source/Terms.ts"
+import { termsReader } from "../terms/TermsFile.ts"
+
+export interface PaymentBudget extends GasBudget {
+  /** Replaces `daily` if the team has stated no limit. It gets the number of the oldest unsettled block. */
+  readonly derivedFrom?: (block: number) => Effect.Effect<bigint>
+}
+
+const limitFrom = ({ rollup, source }: JoinFile, changes: TermChanges, block: number): bigint => {
+  const later = standingChanges(changes).filter(({ fromBatch }) => fromBatch > block)
+  return [termsAt(rollup, changes, block), ...later]
+    .map((terms) => mostInHonestDay({ ...rollup, ...terms, hasSource: source !== undefined }))
+    .reduce((most, each) => max(most, each))
+}
+
+/** A team that has asked for no limit may run its poster in a folder that it cannot write to. */
+const withMemory = (file: GasBudget): GasBudget => {
+  const memory = budgetInMemory(file.daily)
+  let isFileStale = false
+  const useMemory = ({ message }: Error): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      const isNews = !isFileStale
+      isFileStale = true
+      return isNews ? Effect.logWarning(`a restart would forget the day's payments: ${message}`) : Effect.void
+    })
+  return {
+    daily: file.daily,
+    read: Effect.suspend(() => isFileStale ? memory.read : Effect.catch(file.read, () => memory.read)),
+    write: (entries) =>
+      Effect.andThen(
+        memory.write(entries),
+        Effect.matchEffect(file.write(entries), {
+          onFailure: useMemory,
+          onSuccess: () => Effect.sync(() => void (isFileStale = false))
+        })
+      )
+  }
+}
+
+/** @param paths of `terms.json`, and of the file that records the payments */
+export const openPaymentBudget = Effect.fnUntraced(function*(
+  stated: bigint | undefined,
+  join: JoinFile,
+  paths: { readonly terms: string; readonly payments: string }
+): Effect.fn.Return<PaymentBudget, never, FileSystem.FileSystem> {
+  if (stated !== undefined) return yield* budgetInFile(stated, paths.payments)
+  const readTerms = yield* termsReader(paths.terms, join)
+  let known: TermChanges = []
+  // The list only grows, so a file that is lost or half written changes nothing.
+  const derivedFrom = (block: number): Effect.Effect<bigint> =>
+    Effect.map(Effect.orElseSucceed(readTerms, () => known), (changes) => {
+      if (changes.length > known.length) known = changes
+      return limitFrom(join, known, block)
+    })
+  return { ...withMemory(yield* budgetInFile(yield* derivedFrom(Infinity), paths.payments)), derivedFrom }
+})
