@@ -4,11 +4,13 @@
  * The window is read from its newest block backwards. So a provider with few logs or narrow ranges gives a shorter
  * window, where a forward reading would fail or make thousands of requests.
  */
-import { Effect } from "effect"
+import { Effect, Result } from "effect"
 import type { L1Event } from "../../chains/l1/Events.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import type { LogSource } from "../../chains/l1/logs/Depth.ts"
 import { readNewest } from "../../chains/l1/logs/Pages.ts"
+import { logsIncomplete } from "../../chains/l1/logs/ProvenPages.ts"
+import { afterEvent, startCount, type Tip, withStored } from "../../chains/l1/logs/Tally.ts"
 
 /** A day of Ethereum. */
 const windowBlocks = 7_200
@@ -45,4 +47,36 @@ export const advanceWindow = Effect.fnUntraced(function*(
   if (failure !== undefined && (from > latest || mayPass)) return yield* failure
   const kept = from > first ? [] : known.events.filter(({ at }) => at.block >= oldest && at.block < first)
   return { events: kept.concat(events).slice(-mostEvents), upTo: latest }
+})
+
+/** A gap between a window's settlements, or between them and L1's tip, and the block from which on it may be. */
+const gapIn = ({ events, upTo }: EventWindow, tip: Tip): { readonly from: number; readonly reason: string } | undefined => {
+  let count = startCount({}, 0)
+  for (const event of events) {
+    const next = afterEvent(count, event, undefined)
+    if (Result.isFailure(next)) return { from: count.tipCheckedBefore, reason: next.failure }
+    count = next.success
+  }
+  const atTip = withStored(count, { tip }, upTo)
+  return Result.isFailure(atTip) ? { from: count.tipCheckedBefore, reason: atTip.failure } : undefined
+}
+
+/**
+ * Like `advanceWindow`, but fails rather than return a window that lacks a settlement, or has a false one.
+ *
+ * @param sources all providers together, and then each one alone. After a gap, its blocks are read from each of them
+ */
+export const advanceWithoutGap = Effect.fnUntraced(function*(
+  sources: ReadonlyArray<LogSource>,
+  known: EventWindow,
+  head: { readonly block: number; readonly tip: Tip }
+): Effect.fn.Return<EventWindow, L1Unavailable> {
+  const window = yield* advanceWindow(sources[0]!, known, head.block)
+  const gap = gapIn(window, head.tip)
+  if (gap === undefined) return window
+  for (const source of sources) {
+    const again = yield* Effect.result(advanceWindow(source, { ...window, upTo: gap.from }, head.block))
+    if (Result.isSuccess(again) && gapIn(again.success, head.tip) === undefined) return again.success
+  }
+  return yield* logsIncomplete(gap.reason)
 })

@@ -19,7 +19,7 @@ import { spanText } from "../../domain/SpanText.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
 import { only } from "./Activity.ts"
 import { withDeposits } from "./Deposits.ts"
-import { advanceWindow, emptyWindow, type EventWindow } from "./EventWindow.ts"
+import { advanceWithoutGap, emptyWindow, type EventWindow } from "./EventWindow.ts"
 import { type PayerEvidence, possiblePayers, presentPayer } from "./Payer.ts"
 import { lastRedundantProofAt } from "./Redundancy.ts"
 import { SuccessorWatch } from "./SuccessorWatch.ts"
@@ -48,12 +48,14 @@ export interface ReaderOptions {
   /** `join.json` as it is now. */
   readonly stated: () => JoinFile
   readonly readsValidators: boolean
+  /** Each provider alone, for logs in which the reader finds a gap. */
+  readonly eachProvider?: ReadonlyArray<PublicClient>
 }
 
 export class Reader {
   readonly #client: PublicClient
   readonly #join: JoinFile
-  readonly #logs: LogSource
+  readonly #logs: ReadonlyArray<LogSource>
   readonly #options: ReaderOptions
   readonly #successor: SuccessorWatch
   readonly #logReads = new Attempts<L1Unavailable>({ what: "read the events for the estimates" })
@@ -66,9 +68,11 @@ export class Reader {
     const emitters = [join.registry, join.vault]
     this.#client = client
     this.#join = join
-    const { events } = makeReading(client, makeOffice(client, join, ask), emitters)
+    const reading = makeReading(client, makeOffice(client, join, ask), emitters, options.eachProvider)
     const payments = (range: BlockRange) => paymentsBy(client, join.vault, this.#knownPayers(), range)
-    this.#logs = { events: withDeposits({ events, payments }), deployedAt: join.block }
+    this.#logs = [reading.events, ...reading.eventsOfEach ?? []].map((events) => {
+      return { events: withDeposits({ events, payments }), deployedAt: join.block }
+    })
     this.#options = options
     this.#successor = new SuccessorWatch(client, options.stated)
   }
@@ -79,7 +83,7 @@ export class Reader {
     const last = this.#last
     const isKnown = last?.hash === head.hash
     const standing = isKnown ? last.standing : yield* this.#standingAt(head)
-    if (!isKnown || this.#logReads.areFailing) yield* this.#readEvents(l1.block)
+    if (!isKnown || this.#logReads.areFailing) yield* this.#readEvents(l1.block, standing)
     yield* Effect.ignore(this.#sampleGas)
     return this.#last = {
       hash: head.hash,
@@ -140,8 +144,8 @@ export class Reader {
   }
 
   /** The deadlines need no events, so a provider that refuses logs does not fail the reading. */
-  #readEvents(latest: number): Effect.Effect<void> {
-    return Effect.matchEffect(advanceWindow(this.#logs, this.#window, latest), {
+  #readEvents(block: number, { tip: number, tipHash: hash }: WatchedState): Effect.Effect<void> {
+    return Effect.matchEffect(advanceWithoutGap(this.#logs, this.#window, { block, tip: { number, hash } }), {
       onFailure: this.#logReads.failed,
       onSuccess: (window) => {
         this.#window = window

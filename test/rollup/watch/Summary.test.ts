@@ -2,7 +2,7 @@ import { Effect } from "effect"
 import { expect, it } from "vitest"
 import { L1Unavailable } from "../../../src/chains/l1/L1.ts"
 import { fitted, watchLines } from "../../../src/cli/support/watchLines.ts"
-import { advanceWindow, emptyWindow } from "../../../src/rollup/watch/EventWindow.ts"
+import { advanceWindow, advanceWithoutGap, emptyWindow } from "../../../src/rollup/watch/EventWindow.ts"
 import { settlingFigures } from "../../../src/rollup/watch/Figures.ts"
 import { conditionsOf, stillApplies } from "../../../src/rollup/watch/Findings.ts"
 import { parseStatus, statusJson } from "../../../src/rollup/watch/Status.ts"
@@ -107,6 +107,19 @@ it.for([
 ])("the window has each block once, %s", ([, known, latest, refusal, oldest, requests]) => {
   const window = advance(known, latest, refusal)
   expect([window.events[0].at.block, window.events.length, window.requests]).toEqual([oldest, latest - oldest + 1, requests])
+})
+
+it("a window that lacks a settlement is read again, from another provider if need be, and is never shown", () => {
+  const updates = [1, 2, 3].map((n) => ({ _tag: "StateUpdated", at: { block: 100 * n }, from: { number: n - 1 }, to: { number: n } }))
+  const without = (hidden) => ({
+    deployedAt: 1,
+    events: (from, to) => Effect.succeed(updates.filter(({ at: { block } }) => from <= block && block <= to && block !== hidden))
+  })
+  const read = (...sources) => Effect.runSync(advanceWithoutGap(sources, emptyWindow, { block: 400, tip: { number: 3 } })).events
+  for (const hidden of [200, 300]) {
+    expect(read(without(hidden), without(hidden), without(0))).toEqual(updates)
+    expect(() => read(without(hidden))).toThrow("but L1 had settled")
+  }
 })
 
 it("a passing fault does not cost the window", () => {

@@ -1,9 +1,8 @@
-// @module-tag realtime
 /**
  * Every form of the books works in 256 MiB of heap. L1 is a STAND-IN with the sample chain's credits: a run has 128
  * batches and lasts 107 L1 blocks, and its leader gets 257 credits.
  */
-import { assert, describe, it, onTestFinished } from "vitest"
+import { assert, it, onTestFinished } from "vitest"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
@@ -13,7 +12,9 @@ import { join } from "node:path"
 import { bundledMain } from "../../../support/command.ts"
 import { account, answersOf, genesisLog, logOf, word } from "../logs/standInL1.ts"
 
-const [creditsOfRun, amount, gasCost] = [257, 45_000_000_000_000n, 32n]
+const creditsOfRun = 257
+const amount = 45_000_000_000_000n
+const gasCost = 32n
 
 /** The account leads a run once in so many blocks, and never claims. So no claim proves its credits on the way. */
 const chainOf = ({ block: deployedAt, registry, vault }, { days, every }) => {
@@ -51,8 +52,6 @@ const serve = async (chain, options, states) => {
   return `http://127.0.0.1:${server.address().port}`
 }
 
-const periods = { "a year of one of three provers": { days: 365, every: 321 }, "two days at ten times the traffic": { days: 2, every: 11 } }
-
 /** With the end of the output, and with the states that the provider keeps. */
 const forms = [
   ["statement", /reconciles to the wei/],
@@ -65,7 +64,7 @@ const forms = [
   ["rewards --json", /"missing":\[\]/]
 ]
 
-describe.each(Object.entries(periods))("%s", (_, period) => {
+export const testEveryForm = (period) => {
   for (const [form, ending, states = Infinity] of forms) {
     it(`${form}${states === Infinity ? "" : ", without an archive"}`, async () => {
       const folder = mkdtempSync(join(tmpdir(), "lignum-books-"))
@@ -89,4 +88,4 @@ describe.each(Object.entries(periods))("%s", (_, period) => {
       if (form === "statement --csv") assert.isAtLeast(said.lines, 3 + chain.runs * (creditsOfRun + 1))
     }, 900_000)
   }
-})
+}
