@@ -65,7 +65,7 @@ live(
       assert.strictEqual((yield* deploy)?.stateUpdate, deployment.stateUpdate)
 
       const watched = yield* Effect.promise(() => lignumHere(["watch", "--join", at("join.json"), "--l1", url, "--once"]))
-      assert.match(watched.stdout, /^● all is well[^]*settlement fund +none/, watched.stderr)
+      assert.match(watched.stdout, /^▲ the sequencer does not answer[^]*settlement fund +none/, watched.stderr)
 
       const command = ["check", "deployment", at("join.json"), "--l1", url, "--config", at("rollup.json")]
       const { code, stdout } = yield* Effect.promise(() => lignumHere(command))

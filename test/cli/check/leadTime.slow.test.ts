@@ -8,15 +8,15 @@ import { commandsIn, entries } from "../../rollup/deciding.ts"
 import { settingOn } from "../../rollup/deploying.ts"
 
 const shortenLead = async (its) => {
-  const { approve, checking, config, deploying, ok, passDays, program, proposing } = commandsIn(its)
-  const market = { highestBaseFee: "100 gwei", ledRuns: true, gas: { update: 400_000, block: 20_000 } }
+  const { approve, checking, config, deploying, ok, passDays, program, proposing, refused } = commandsIn(its)
+  const market = { highestBaseFee: "100 gwei", ledRuns: true, signalIdle: "34 minutes", gas: { update: 400_000, block: 20_000 } }
   const sizes = { blockTime: "1 minute", checkpointInterval: 16, settling: { blocksPerUpdate: 16, maxBlocks: 16 } }
   const l1 = { ...its.configuration.l1, confirmations: 1 }
-  const fields = { ...sizes, l1, validators: [entries[0]], proofSystems: program(1), market }
+  const fields = { ...sizes, l1, governor: "none", validators: [entries[0]], proofSystems: program(1), market }
   its.configure(fields)
   await ok(deploying)
-  const warning = /^▲ the lead time: .*two bonds.*\n +Write `market.leadTime` "(.+)" into rollup.json/m
-  const [, leadTime] = warning.exec(await ok(checking()))
+  const warning = /^✗ the lead time: .*two bonds.*\n +Write `market.leadTime` "(.+)" into rollup.json/m
+  const [, leadTime] = warning.exec(await refused(checking()))
   expect(await ok(proposing("upgrade"))).toContain(`Write \`market.leadTime\` "${leadTime}"`)
 
   its.configure({ ...fields, proofSystems: program(2), market: { ...market, leadTime } })
@@ -33,7 +33,7 @@ const shortenLead = async (its) => {
   expect(await ok(checking())).not.toContain("the lead time")
 }
 
-it.live("FM-7: on a public chain, the check names a lead time against held runs, and an upgrade ends its warning", () =>
+it.live("FM-7: on a public chain, the check names a lead time against held runs, and an upgrade cures it", () =>
   Effect.gen(function*() {
     const chainId = 11_155_111
     const { url } = yield* Anvil.start({ port: 0, chainId })

@@ -47,15 +47,23 @@ live("a new join.json has `closeOnPause` and `settleWithin`, and one of 0.4.0 ge
     assert.include(yield* Effect.catchDefect(warned(deployed), Effect.succeed), "turns `source.closeOnPause` off")
   }))
 
-live("warns if join.json is lost, because a new one can cut batches otherwise", (its) =>
+live("writes a lost join.json again, and warns if the release of the deployment has recorded no values", (its) =>
   Effect.gen(function*() {
     const lines: Array<string> = []
     const deploy = Effect.provide(its.deploy, Logger.layer([Logger.make(({ message }) => lines.push(String(message)))]))
     configureSource(its)
     yield* deploy
     assert.notInclude(lines.join(), "join.json is missing")
+    const before = readFileSync(its.at("join.json"), "utf8")
     rmSync(its.at("join.json"))
     yield* deploy
+    assert.strictEqual(readFileSync(its.at("join.json"), "utf8"), before)
+    assert.notInclude(lines.join(), "join.json is missing")
+
+    rmSync(its.at("join.json"))
+    const addresses = JSON.parse(readFileSync(its.at("addresses.json"), "utf8"))
+    writeFileSync(its.at("addresses.json"), JSON.stringify({ ...addresses, values: undefined, defaults: 2 }))
+    yield* Effect.ignore(deploy)
     assert.match(lines.join(), /join\.json is missing, .* copy it from a validator or a prover/)
   }))
 

@@ -30,7 +30,8 @@ live(
         assert.include(deployment.stderr, text)
         assert.include(check.stdout, text)
       }
-      assert.match(deployment.stderr, /WARN `source.traffic` states 1,000 gas[^]*WARN .*covers no proof/)
+      assert.match(deployment.stderr, /WARN .*covers no proof/)
+      assert.notInclude(deployment.stderr, "`source.traffic` states", "a nearly empty chain contradicts no plan")
       assert.strictEqual(await Effect.runPromise(sent), 0)
     })
 )
