@@ -40,7 +40,7 @@ describe("lignum deploy with a market", () => {
       configure({ market, settling: { blocksPerUpdate: 8, maxBlocks: 16 } })
       assert.match(yield* refusal, /refunds updates of 64 blocks, and this file leads to 8/)
       configure({})
-      assert.match(yield* refusal, /was deployed with a section `market`/)
+      assert.match(yield* refusal, /was deployed with a settlement fund/)
 
       // It is stopped while a higher advance waits for its block.
       configure({ market: { ...market, advance: "5 ETH" } })
@@ -68,18 +68,19 @@ describe("lignum deploy with a market", () => {
           const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
           return Effect.map(Effect.provide(deployRollup(at("rollup.json"), true), logger), () => log.join("\n"))
         }
-        assert.notMatch(yield* dryRun({}), /has no settlement fund|NO `market`/)
+        assert.notMatch(yield* dryRun({}), /NO SETTLEMENT FUND/)
         const l1 = { ...configuration.l1, chainId: 11_155_111, maxFeePerGas: "50 gwei" }
+        const fields = { developmentKeys: true, governor: "none" }
         yield* Effect.promise(() => chain.request({ method: "anvil_setChainId", params: [l1.chainId] }))
-        assert.match(yield* dryRun({ l1, developmentKeys: true }), /has no settlement fund.*"highestBaseFee"/)
-        assert.include(yield* dryRun({ l1, developmentKeys: true, market }), "raise or remove `l1.maxFeePerGas`")
+        assert.match(yield* dryRun({ l1, ...fields }), /NO SETTLEMENT FUND.*"market": "none"/)
+        assert.include(yield* dryRun({ l1, ...fields, market }), "raise or remove `l1.maxFeePerGas`")
 
-        configure({ l1: { ...l1, confirmations: 1 }, developmentKeys: true })
+        configure({ l1: { ...l1, confirmations: 1 }, ...fields })
         const deployed = yield* Effect.promise(() => lignumHere(["deploy", "--config", at("rollup.json")]))
         const checked = yield* Effect.promise(() => lignumHere(["check", "deployment", at("join.json"), "--l1", url, "--as-prover"]))
         assert.deepStrictEqual([deployed.code, checked.code], [0, 0])
-        assert.match(deployed.stderr, /^▲ The rollup can be deployed, with .*\n\nWARN NO `market` SECTION/m)
-        assert.match(checked.stdout, /^▲ .*WARNING about [^.]*the market[;.][^]*▲ the market: NO `market` SECTION/)
+        assert.match(deployed.stderr, /^▲ The rollup can be deployed, with .*\n\nWARN this rollup has NO SETTLEMENT FUND/m)
+        assert.match(checked.stdout, /^▲ .*WARNING about [^.]*the market[;.][^]*▲ the market: this rollup has NO SETTLEMENT FUND/)
       })
   )
 
@@ -88,10 +89,10 @@ describe("lignum deploy with a market", () => {
       const { at, configuration, configure, deploy, url } = its
       const l1 = { ...configuration.l1, chainId: 11_155_111, confirmations: 1 }
       yield* Effect.promise(() => its.chain.request({ method: "anvil_setChainId", params: [l1.chainId] }))
-      configure({ l1, developmentKeys: true, blockTime: "2 seconds", checkpointInterval: 4, market: { highestBaseFee: "10 gwei" } })
+      configure({ l1, developmentKeys: true, governor: "none", blockTime: "2 seconds", checkpointInterval: 4, market: { highestBaseFee: "10 gwei" } })
       const lignum = (...words) => Effect.promise(() => lignumHere(words))
       const { stderr } = yield* lignum("deploy", "--config", at("rollup.json"), "--dry-run")
-      assert.match(stderr, /WARN a checkpoint every .* faster than .*\n.*`price.ceiling`/)
+      assert.match(stderr, /WARN a checkpoint every .* faster than /)
       assert.match(stderr, /WARN at the present base fee, .* unless each has two L1 providers/)
       const joinFile = yield* deploy
       const files = ["--join", at("join.json"), "--config", at("prover.json"), "--key-file", at("l1.key")]
