@@ -28,15 +28,17 @@ const csvLines = (credits: ReadonlyArray<Credited>, gasOf: GasOf): ReadonlyArray
     return { ...flat(credit), gasCost: credits[index - 1]?.at.transaction === transaction ? 0n : gasOf(transaction) }
   })
 
-const readGas = Effect.fnUntraced(function*(history: History, owner: Owner, credits: ReadonlyArray<Credited>, gaps: Gaps) {
-  const payments = yield* readPayments(history, credits.map(({ at }) => at.transaction))
-  gaps.receipts += countLacking(payments)
-  const gasOf: GasOf = (transaction) => {
-    const payment = payments.get(transaction)
-    return payment && (accountsOf(owner).includes(payment.sender) ? payment.gasCost : 0n)
+const readGas = Effect.fnUntraced(
+  function*(history: History, owner: Owner, credits: ReadonlyArray<Credited>, gaps: Gaps) {
+    const payments = yield* readPayments(history, credits.map(({ at }) => at.transaction))
+    gaps.receipts += countLacking(payments)
+    const gasOf: GasOf = (transaction) => {
+      const payment = payments.get(transaction)
+      return payment && (accountsOf(owner).includes(payment.sender) ? payment.gasCost : 0n)
+    }
+    return gasOf
   }
-  return gasOf
-})
+)
 
 const flags = {
   ...booksFlags,
@@ -87,16 +89,22 @@ export const rewards = Command.make(
     const { skippedBlocks } = gaps
     for (const sentence of missing) yield* Effect.logWarning(`the result lacks ${sentence}`)
     if (form === "JSON") {
-      return yield* list.close({ total, owed, missing, ...skippedBlocks.length > 0 && { skippedL1Blocks: skippedBlocks } })
+      return yield* list.close({
+        total,
+        owed,
+        missing,
+        ...skippedBlocks.length > 0 && { skippedL1Blocks: skippedBlocks }
+      })
     }
     if (csv) {
       for (const line of owedLines(owed)) yield* Effect.logWarning(line)
       return yield* writeRows(groups.csvLines.map(csvCells))
     }
     const unit = (yield* hasSource(node)) ? "batches" : "blocks"
+    const sum = total === 0n ? "nothing" : ether(total)
     yield* printLines([
       ...total === 0n ? [] : [...table(groups.rows(unit)), ""],
-      `prover ${prover} was credited ${total === 0n ? "nothing" : ether(total)} ${periodText(period, history.latest.timestamp)}`,
+      `prover ${prover} was credited ${sum} ${periodText(period, history.latest.timestamp)}`,
       ...owedLines(owed)
     ])
   })

@@ -7,7 +7,6 @@ import { accountsOf } from "../chains/l1/books/Holdings.ts"
 import type { Period } from "../chains/l1/books/Period.ts"
 import { type Closing, readStatement, type StatementSink } from "../chains/l1/books/Statement.ts"
 import { startOf } from "../domain/Days.ts"
-import { exactEther } from "../domain/Ether.ts"
 import { type Balances, gainOf, places, type StatementEntry } from "../domain/Statement.ts"
 import { amountCells, type Cell, csvCells, csvColumns, JsonList, writeRows } from "./books/exports.ts"
 import { booksFlags, isoTime, openBooks, periodJson, periodText } from "./books/period.ts"
@@ -60,12 +59,13 @@ const asJson = (heading: object): Form => {
   }
 }
 
-const signed = (wei: bigint): string => wei < 0n ? `-${exactEther(-wei)}` : exactEther(wei)
+const signed = (wei: bigint): string => `${amountCells(wei)[1]} ETH`
 
 const textLines = (title: string, { closing, missing, opening, sums }: Closing): ReadonlyArray<string> => {
-  const shown = places.filter((place) => place !== "owed" || !!opening.owed || sums.lines.some(({ type }) => type === "debt"))
+  const hasDebts = !!opening.owed || sums.lines.some(({ type }) => type === "debt")
+  const shown = places.filter((place) => place !== "owed" || hasDebts)
   const cells = (amounts: Balances, zero: string): ReadonlyArray<string> =>
-    shown.map((place) => amounts[place]).map((wei) => wei === null ? "unknown" : wei === 0n ? zero : `${amountCells(wei)[1]}`)
+    shown.map((place) => amounts[place] === 0n ? zero : `${amountCells(amounts[place])[1] || "unknown"}`)
   const rows = [
     ["in ETH", "entries", ...shown],
     ["opening balance", "", ...cells(opening, "0")],
@@ -85,7 +85,10 @@ const asText = (title: string): Form => ({
   close: (closing) => printLines(textLines(title, closing))
 })
 
-const csv = Flag.Boolean("csv").pipe(Flag.withDescription("Print every entry as a line of CSV"), Flag.withDefault(false))
+const csv = Flag.Boolean("csv").pipe(
+  Flag.withDescription("Print every entry as a line of CSV"),
+  Flag.withDefault(false)
+)
 
 export const statement = Command.make(
   "statement",
@@ -100,7 +103,8 @@ export const statement = Command.make(
     const form = csv ? asCsv(period, now) : json ? asJson(heading) : asText(title)
     const closing = yield* readStatement(history, owner, period, form)
     yield* form.close(closing)
-    if (csv || json) yield* Effect.forEach(closing.missing, (sentence) => Effect.logWarning(`the statement lacks ${sentence}`))
+    if (csv || json)
+      yield* Effect.forEach(closing.missing, (sentence) => Effect.logWarning(`the statement lacks ${sentence}`))
   })
 ).pipe(
   Command.withExamples([

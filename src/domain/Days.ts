@@ -16,7 +16,9 @@ export const dateOf = (day: Day): string => new Date(1_000 * day * secondsPerDay
 
 const parse = (date: string): Day => Date.parse(`${date}T00:00:00Z`) / 1_000 / secondsPerDay
 
-const isDate = (text: string): boolean => /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && parse(text) > 0 && dateOf(parse(text)) === text
+const isDate = (text: string): boolean => {
+  return /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && parse(text) > 0 && dateOf(parse(text)) === text
+}
 
 export const DateText = Schema.String.check(Schema.makeFilter(isDate, { expected: "a date such as 2027-01-31" }))
 
@@ -43,6 +45,9 @@ export const chooseDays = ({ days, from, to }: DaysAsked, today: Day): Result.Re
   const last = to === undefined ? today : Math.min(parse(to), today)
   const isOpen = last === today
   const first = from === undefined ? last - (days ?? usualDays) + (isOpen ? 0 : 1) : parse(from)
-  if (first > today) return Result.fail(`--from ${from} is after L1's present day, ${dateOf(today)}: name an earlier day`)
-  return first > last ? Result.fail(`--from ${from} is after --to ${to}: swap them`) : Result.succeed({ first, last, isOpen })
+  if (first > today)
+    return Result.fail(`--from ${from} is after L1's present day, ${dateOf(today)}: name an earlier day`)
+  return first > last
+    ? Result.fail(`--from ${from} is after --to ${to}: swap them`)
+    : Result.succeed({ first, last, isOpen })
 }

@@ -60,7 +60,8 @@ export class CreditGroups {
 
   #groupOf({ at, block }: Credited): Group {
     const key = this.#by === "day" ? dateOf(dayOf(at.timestamp)) : at.transaction
-    const group = this.#groups.get(key) ?? { at, amounts: new Map(), firstBlock: block, lastBlock: block, updates: 0, gasCost: 0n }
+    const group = this.#groups.get(key) ??
+      { at, amounts: new Map(), firstBlock: block, lastBlock: block, updates: 0, gasCost: 0n }
     this.#groups.set(key, group)
     return group
   }
@@ -87,8 +88,15 @@ export class CreditGroups {
   /** One line for each kind of each group. Only the first has the gas, so that the column can be added up. */
   get csvLines(): ReadonlyArray<CsvLine> {
     return [...this.#groups].flatMap(([key, { amounts, at, gasCost }]) => {
-      const place = this.#by === "day" ? { time: key } : { time: isoTime(at.timestamp), l1Block: at.block, transaction: key }
-      return [...amounts].map(([kind, amount], index) => ({ ...place, kind, amount, gasCost: index === 0 ? gasCost : 0n }))
+      const place = this.#by === "day"
+        ? { time: key }
+        : { time: isoTime(at.timestamp), l1Block: at.block, transaction: key }
+      return [...amounts].map(([kind, amount], index) => ({
+        ...place,
+        kind,
+        amount,
+        gasCost: index === 0 ? gasCost : 0n
+      }))
     })
   }
 }

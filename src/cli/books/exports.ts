@@ -5,17 +5,19 @@ import { Effect } from "effect"
 import { inUnit } from "../../domain/Ether.ts"
 import { toJson } from "../support/output.ts"
 
-/** Waits until a slow reader, such as a pipe, has taken the text. */
+/** Waits until a slow reader, such as a pipe, has taken the text. Ends the command if that reader has left. */
 const write = (text: string): Effect.Effect<void> =>
   Effect.callback((resume) => {
-    if (text === "" || process.stdout.write(text)) return resume(Effect.void)
-    process.stdout.once("drain", () => resume(Effect.void))
+    const isTaken = text === "" || process.stdout.write(text, (error) => resume(error ? Effect.interrupt : Effect.void))
+    if (isTaken) resume(Effect.void)
   })
 
 /** A cell of a number, a time, a hash or lignum's own words. */
 export type Cell = string | number | bigint
 
-export const writeRows = (rows: ReadonlyArray<ReadonlyArray<Cell>>): Effect.Effect<void> => write(rows.map((cells) => `${cells.join(",")}\n`).join(""))
+export const writeRows = (rows: ReadonlyArray<ReadonlyArray<Cell>>): Effect.Effect<void> => {
+  return write(rows.map((cells) => `${cells.join(",")}\n`).join(""))
+}
 
 /** Spreadsheets keep only 15 digits of a number, so each amount stands in wei and in ether. */
 export const amountCells = (wei: bigint | null | undefined): ReadonlyArray<Cell> => {
@@ -36,7 +38,9 @@ export interface CsvLine {
   readonly gasCost?: bigint | undefined
 }
 
-export const csvCells = ({ amount, block, gasCost, kind, l1Block, time, transaction }: CsvLine): ReadonlyArray<Cell> => {
+export const csvCells = (
+  { amount, block, gasCost, kind, l1Block, time, transaction }: CsvLine
+): ReadonlyArray<Cell> => {
   const [wei, ether] = amountCells(amount)
   return [time, l1Block ?? "", transaction ?? "", block ?? "", kind, wei!, "wei", ether!, ...amountCells(gasCost)]
 }

@@ -105,7 +105,9 @@ export const withTotals = (book: ProfitBook, totals: Totals, now: number): Profi
 /** Counts a purchase of a proof. Its correction may be negative. */
 export const withProofs = (book: ProfitBook, cost: bigint, now: number): ProfitBook => {
   const { profit } = book
-  return cost === 0n ? book : { ...book, profit: withHistory({ ...profit, proofs: (profit.proofs ?? 0n) + cost }, now, 0n, 0n, cost) }
+  return cost === 0n
+    ? book
+    : { ...book, profit: withHistory({ ...profit, proofs: (profit.proofs ?? 0n) + cost }, now, 0n, 0n, cost) }
 }
 
 export interface Payment extends Pick<Spending, "kind" | "nonce" | "outcome"> {
@@ -125,7 +127,11 @@ const purposeOf = ({ kind, outcome }: Payment): Purpose => {
   return purposes[kind] ?? "other"
 }
 
-const withGas = (book: ProfitBook, { nonce, paid, purpose }: ProfitBook["payments"][number], now: number): ProfitBook => {
+const withGas = (
+  book: ProfitBook,
+  { nonce, paid, purpose }: ProfitBook["payments"][number],
+  now: number
+): ProfitBook => {
   const { checkedNonce = Infinity, payments, profit } = book
   const earlier = payments.find((each) => each.nonce === nonce) ?? { nonce, purpose, paid: 0n }
   const gas = { ...profit.gas }
@@ -163,7 +169,10 @@ export interface Commands {
 export const withCommands = (book: ProfitBook, { before, paid }: Commands, now: number): ProfitBook => {
   const unknown = unknownNonces(book, before)
   const shown = unknown.filter((nonce) => paid.has(nonce))
-  const counted = shown.reduce((sum, nonce) => withGas(sum, { nonce, paid: paid.get(nonce)!, purpose: "commands" }, now), book)
+  const counted = shown.reduce(
+    (sum, nonce) => withGas(sum, { nonce, paid: paid.get(nonce)!, purpose: "commands" }, now),
+    book
+  )
   const profit = { ...counted.profit, uncounted: counted.profit.uncounted + unknown.length - shown.length }
   return { ...counted, profit, checkedNonce: before }
 }

@@ -41,7 +41,12 @@ export const advanceWindow = Effect.fnUntraced(function*(
   const oldest = Math.max(source.deployedAt, latest - windowBlocks)
   const first = Math.max(oldest, Math.min(known.upTo, latest) - overlap + 1)
   const isEnough = ({ length }: ReadonlyArray<L1Event>): boolean => length >= mostEvents
-  const { events, failure, from } = yield* readNewest(source.events, { from: first, to: latest, mostRequests, isEnough })
+  const { events, failure, from } = yield* readNewest(source.events, {
+    from: first,
+    to: latest,
+    mostRequests,
+    isEnough
+  })
   // A passing fault must not cost the known events, which are dropped if a gap remains.
   const mayPass = known.events.length > 0 && failure?.historyMissing !== true
   if (failure !== undefined && (from > latest || mayPass)) return yield* failure
@@ -50,7 +55,10 @@ export const advanceWindow = Effect.fnUntraced(function*(
 })
 
 /** A gap between a window's settlements, or between them and L1's tip, and the block from which on it may be. */
-const gapIn = ({ events, upTo }: EventWindow, tip: Tip): { readonly from: number; readonly reason: string } | undefined => {
+const gapIn = (
+  { events, upTo }: EventWindow,
+  tip: Tip
+): { readonly from: number; readonly reason: string } | undefined => {
   let count = startCount({}, 0)
   for (const event of events) {
     const next = afterEvent(count, event, undefined)

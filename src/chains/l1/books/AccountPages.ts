@@ -61,14 +61,20 @@ export const accountPages = (
   if (range.from > range.to) return Stream.empty
   const address = [deployment.vault]
   const claims: LogFilter = { address, topics: [topicsOf(["Claimed"])[0]!, pad(prover)] }
-  const filters = [...topicsOf(["Credited", "DebtPaid"]).map((topic) => ({ address, topics: [topic, null, pad(prover)] })), claims, ...others]
+  const filters = [
+    ...topicsOf(["Credited", "DebtPaid"]).map((topic) => ({ address, topics: [topic, null, pad(prover)] })),
+    claims,
+    ...others
+  ]
 
   // The scarce kinds are asked for only to see whether the providers have a block that they refuse.
   const eventsIn = (source: PublicClient): ReadEvents => (from, to, kinds) =>
     kinds === undefined ? filtered(source, filters, { from, to }) : registry.events(from, to, kinds)
   const together = passingRefusals({ block: (number) => blockAt(client, number), events: eventsIn(client) })
 
-  const storedAt = (block: number): Effect.Effect<Tally> => Effect.map(depositsAt(history, prover, block), (deposits) => ({ credit: deposits?.vault }))
+  const storedAt = (block: number): Effect.Effect<Tally> => {
+    return Effect.map(depositsAt(history, prover, block), (deposits) => ({ credit: deposits?.vault }))
+  }
 
   const opening = Effect.fnUntraced(function*(source: PublicClient): Effect.fn.Return<Opening> {
     const tally = yield* storedAt(range.from - 1)

@@ -29,7 +29,8 @@ export class Gaps {
       skippedBlocks.length > 0 &&
       `the single credits of ${blocks}, from block ${skippedBlocks[0]} on: the provider does not return so many logs`,
       receipts > 0 && `the gas of up to ${countOf(receipts, "transaction")}: the provider gives no receipt`,
-      unproven !== undefined && `a proof for the credits from L1 block ${unproven.from} to ${unproven.to}, which ${word}`,
+      unproven !== undefined &&
+      `a proof for the credits from L1 block ${unproven.from} to ${unproven.to}, which ${word}`,
       ...this.#others
     ].filter((sentence) => sentence !== false)
   }

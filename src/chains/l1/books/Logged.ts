@@ -45,14 +45,19 @@ export const openLogged = Effect.fnUntraced(function*(history: History, owner: O
   const withoutForeignDebts = Effect.fnUntraced(function*(events: ReadonlyArray<L1Event>) {
     const blocks = events.flatMap((event) => event._tag === "PotShort" ? [event.block] : [])
     if (blocks.length === 0) return events
-    const creditors = yield* ifAnswered("the vault's creditors", () => readEach(client, "latest", blocks.map(vault.creditorOf)))
+    const creditors = yield* ifAnswered(
+      "the vault's creditors",
+      () => readEach(client, "latest", blocks.map(vault.creditorOf))
+    )
     if (creditors === undefined) gaps.note("some debts: the provider does not say whose they are")
     const own = new Set(blocks.filter((_, index) => creditors?.[index]?.to === prover))
     return events.filter((event) => event._tag !== "PotShort" || own.has(event.block))
   })
 
   const payeeOf = Effect.fnUntraced(function*({ at }: Claimed): Effect.fn.Return<Address> {
-    const readAtBlock = (block: number | "latest") => ifAnswered("the payee", () => readOne(client, block, vault.payeeOf(prover)))
+    const readAtBlock = (block: number | "latest") => {
+      return ifAnswered("the payee", () => readOne(client, block, vault.payeeOf(prover)))
+    }
     return (yield* readAtBlock(at.block)) ?? (yield* readAtBlock("latest")) ?? prover
   })
 
@@ -63,7 +68,13 @@ export const openLogged = Effect.fnUntraced(function*(history: History, owner: O
     }
     switch (event._tag) {
       case "Credited":
-        return [{ ...position, type: "credit", kind: event.kind, block: event.block, change: { ...nothing, vault: event.amount } }]
+        return [{
+          ...position,
+          type: "credit",
+          kind: event.kind,
+          block: event.block,
+          change: { ...nothing, vault: event.amount }
+        }]
       case "PotShort":
         return debt("recorded", event.block, event.proverFees - event.pot)
       case "DebtPaid":

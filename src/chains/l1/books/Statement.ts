@@ -24,7 +24,7 @@ export interface Closing {
   readonly missing: ReadonlyArray<string>
 }
 
-/** Takes a statement as it is read. `open` comes only once the first page is proven, so that most failures come before. */
+/** Takes a statement as it is read. `open` waits for the first proven page, so most failures come before it. */
 export interface StatementSink {
   readonly open: (opening: Balances) => Effect.Effect<void>
   readonly add: (entries: ReadonlyArray<StatementEntry>) => Effect.Effect<void>

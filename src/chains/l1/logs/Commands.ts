@@ -108,7 +108,10 @@ export const firstBlockSince = Effect.fnUntraced(function*(history: History, tim
 export const logsMissing = Effect.fnUntraced(function*(history: History, subject: string) {
   const { latest, registry: { deployedAt, events } } = history
   const isKept = (block: number): Effect.Effect<boolean> =>
-    Effect.match(events(block, block, ["CheckpointRegistered"]), { onSuccess: () => true, onFailure: (error) => !isGone(error) })
+    Effect.match(events(block, block, ["CheckpointRegistered"]), {
+      onSuccess: () => true,
+      onFailure: (error) => !isGone(error)
+    })
   const first = yield* firstWhere({ from: deployedAt, to: latest.number }, isKept)
   const oldest = first > deployedAt ? yield* Effect.orElseSucceed(headerOf(history, first), () => undefined) : undefined
   return new LogsMissing({ subject, oldest: oldest && { number: oldest.number, timestamp: oldest.timestamp } })

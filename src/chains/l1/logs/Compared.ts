@@ -14,9 +14,13 @@ type Page = EventPage<L1Event>
 /** A provider that fails cannot disagree, and is not waited for longer. */
 const patience = "15 seconds"
 
-const byBlock = (events: ReadonlyArray<L1Event>): Map<number, Array<L1Event>> => Map.groupBy(events, ({ at }) => at.block)
+const byBlock = (events: ReadonlyArray<L1Event>): Map<number, Array<L1Event>> => {
+  return Map.groupBy(events, ({ at }) => at.block)
+}
 
-const textOf = (events: ReadonlyArray<L1Event> = []): string => JSON.stringify(events, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
+const textOf = (events: ReadonlyArray<L1Event> = []): string => {
+  return JSON.stringify(events, (_, value: unknown) => typeof value === "bigint" ? `${value}` : value)
+}
 
 export const compared = Effect.fnUntraced(function*(
   page: Page,
@@ -28,7 +32,8 @@ export const compared = Effect.fnUntraced(function*(
   const readAlone = (read: PageReader<L1Event>) => Effect.option(Effect.timeout(eventsOf(read, page), patience))
   const answers = (yield* Effect.forEach(alone, readAlone, { concurrency: "unbounded" })).flatMap(Option.toArray)
   const disputed = answers.map(byBlock).flatMap((other) => {
-    return [...new Set([...blocks.keys(), ...other.keys()])].filter((block) => textOf(blocks.get(block)) !== textOf(other.get(block)))
+    const numbers = [...new Set([...blocks.keys(), ...other.keys()])]
+    return numbers.filter((block) => textOf(blocks.get(block)) !== textOf(other.get(block)))
   })
   for (const block of new Set(disputed)) blocks.set(block, [...(yield* together({ from: block, to: block })).events])
   return { ...page, events: [...blocks].toSorted(([one], [other]) => one - other).flatMap(([, events]) => events) }

@@ -44,7 +44,12 @@ export const formerTip = Effect.fnUntraced(function*(
   { block, registry, stateUpdate: trusted }: Question
 ): Effect.fn.Return<FormerTip | undefined, L1Unavailable> {
   const confirmedAt = Math.max((yield* latestBlock(reader)).number - recentBlocks, block + 1)
-  if (!(yield* ask("eth_getCode", () => reader.getCode({ address: trusted ?? registry, blockNumber: BigInt(confirmedAt) })))) {
+  if (
+    !(yield* ask(
+      "eth_getCode",
+      () => reader.getCode({ address: trusted ?? registry, blockNumber: BigInt(confirmedAt) })
+    ))
+  ) {
     return undefined
   }
   const filtered = filteredEvents(reader)

@@ -19,7 +19,11 @@ const searchBefore = (ask: AskEvents<L1Event>, oldest: number, block: number) =>
 
 /** Where the last settlement before an L1 block has ended. If the provider hides it, the next one shows a gap. */
 export const tipBefore = Effect.fnUntraced(function*(events: ReadEvents, oldest: number, block: number) {
-  const { isNone, newest } = yield* searchBefore((from, to) => events(from, to, ["StateUpdated", "Resumed"]), oldest, block)
+  const { isNone, newest } = yield* searchBefore(
+    (from, to) => events(from, to, ["StateUpdated", "Resumed"]),
+    oldest,
+    block
+  )
   return { isNone, tip: newest?._tag === "StateUpdated" || newest?._tag === "Resumed" ? newest.to : undefined }
 })
 
@@ -50,5 +54,7 @@ export const openingAtClaim = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Opening> {
   const { isNone, newest } = yield* searchBefore(claims, source.deployedAt, block)
   const { credit } = isNone ? yield* atDeployment(source, latest) : { credit: undefined }
-  return credit === undefined ? { from: newest?.at.block ?? block, tally: {} } : { from: source.deployedAt, tally: { credit } }
+  return credit === undefined
+    ? { from: newest?.at.block ?? block, tally: {} }
+    : { from: source.deployedAt, tally: { credit } }
 })

@@ -1,6 +1,6 @@
 /**
- * Reads logs page by page, in ranges that the provider accepts. It is the entry to this folder, which reads L1's history
- * for all programs.
+ * Reads logs page by page, in ranges that the provider accepts. It is the entry to this folder, which reads L1's
+ * history for all programs.
  *
  * | part             | what it does                                                                   |
  * | ---------------- | ------------------------------------------------------------------------------ |
@@ -177,7 +177,7 @@ export interface LogRange {
   readonly toBlock: bigint
 }
 
-/** `readNewest` for code that uses viem directly. It tries the whole range first, and rejects if a single block fails. */
+/** `readNewest` for code that uses viem. It tries the whole range first, and rejects if a single block fails. */
 export const newestLogs = async <Log>(
   logsIn: (range: LogRange) => Promise<ReadonlyArray<Log>>,
   search: BackwardSearch<Log>

@@ -67,7 +67,9 @@ const checkTip = (count: Count, { hash, number }: Tip, block: number): Checked =
   const isSame = tip.number === number && (tip.hash ?? hash) === (hash ?? tip.hash)
   if (isSame) return Result.succeed({ ...count, tip: { number, hash }, tipCheckedBefore: block })
   const stated = tip.number === number ? "another block with that number" : `block ${number}`
-  return Result.fail(`its settlements before L1 block ${block} end at block ${tip.number}, but L1 had settled ${stated}`)
+  return Result.fail(
+    `its settlements before L1 block ${block} end at block ${tip.number}, but L1 had settled ${stated}`
+  )
 }
 
 /** @param block the L1 block in or after which the account had that credit */

@@ -35,7 +35,7 @@ export const entriesIn = (page: ProvenPage, account: Address): ReadonlyArray<Ent
   return [...settlements, ...credits.values()].toSorted((a, b) => a.l1Block - b.l1Block)
 }
 
-/** What L1 held before each block at which a cursor can stand. A credit that is not proven would mislead later proofs. */
+/** What L1 held before each block at which a cursor can stand. An unproven credit would mislead later proofs. */
 export const talliesIn = (
   pages: ReadonlyArray<ProvenPage>,
   final: number,

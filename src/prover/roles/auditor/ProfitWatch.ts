@@ -1,6 +1,6 @@
 /**
- * Enters the account's credits and the gas of its commands into the book of its profit, and reads the gas that the outbox
- * has entered there.
+ * Enters the account's credits and the gas of its commands into the book of its profit, and reads the gas that the
+ * outbox has entered there.
  */
 import { Duration, Effect, Option, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
