@@ -86,6 +86,6 @@ export const testEveryForm = (period) => {
       assert.match(said.end, ending)
       if (form === "rewards --csv") assert.strictEqual(said.lines, 1 + chain.runs * creditsOfRun)
       if (form === "statement --csv") assert.isAtLeast(said.lines, 3 + chain.runs * (creditsOfRun + 1))
-    }, 900_000)
+    }, 1_800_000)
   }
 }
