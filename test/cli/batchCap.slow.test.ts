@@ -55,6 +55,10 @@ it.live("all three compare the L2's gas limit with the cap, and a deployed rollu
     yield* run(`terms change --config ${folder}/rollup.json --block-gas 95000000 --from-batch 5`)
     expect(yield* run(`check source ${config}`)).not.toContain("--block-gas")
 
+    const mistyped = `terms change --config ${folder}/rollup.json --price 1000gwei --ceiling 4000gwei --from-batch 9`
+    const refused = yield* Effect.promise(() => lignumHere(mistyped.split(" ")))
+    expect(refused.stderr).toMatch(/not changed.*over a hundredfold.*add --yes/)
+
     // A validator watches the limit, too.
     yield* setGasLimit(chain, 150_000_000n)
     const validator = `validator run --join ${folder}/join.json --source ${chain} --l1 ${l1} --data ${folder}/data --port 0`

@@ -35,7 +35,7 @@ import { until } from "../../support/until.ts"
 /** The fields that stay on the first host's machine. Every other field must reach all hosts. */
 const machineFields = new RegExp(
   "^(join|data|rpc\\..*|cluster\\..*|api\\.tokenFile|l1\\.(addressesFile|deployedWithin|keyFile|passwordFile)" +
-    "|proving\\.(keys|setup|command|workers|niceness))$"
+    "|proving\\.(keys|setup|command|acceptCommand|workers|niceness))$"
 )
 
 const proofSystem = ModelProofs.layer({ capacity: 1 })
@@ -77,7 +77,7 @@ const unusual = Effect.gen(function*() {
       strategy: "greedy",
       standBack: false,
       unblockAtLoss: true,
-      lossAllowance: "103",
+      lossAllowance: "103000000000000",
       grace: "31 seconds",
       peers: [{ prover: account, capacity: 2 }]
     },
@@ -91,7 +91,7 @@ const unusual = Effect.gen(function*() {
     },
     settling: unusualSettling,
     flagging: { provingCost: "37", minMargin: "41", flagAfter: "43 seconds" },
-    buying: { dailyBudget: "101", atLoss: true },
+    buying: { dailyBudget: "101000000000000", atLoss: true },
     quotePort: quotes,
     api: { host: "localhost", port: api, hostNames: ["prover.example"] },
     telemetry: { otlp: url("traces") }
@@ -106,15 +106,15 @@ const unusualSettling = {
   maxBlocks: 18,
   patience: "47 seconds",
   profitableOnly: false,
-  maxLoss: "53",
-  maxFeePerGas: "6100",
-  maxPriorityFeePerGas: "670",
-  minPriorityFeePerGas: "71",
-  dailyBudget: "7300",
-  grossDailyBudget: "79000",
+  maxLoss: "53000000000000",
+  maxFeePerGas: "6100000000",
+  maxPriorityFeePerGas: "670000000",
+  minPriorityFeePerGas: "71000000",
+  dailyBudget: "7300000000000000",
+  grossDailyBudget: "79000000000000000",
   replaceAfter: "83 seconds",
   headStart: "89 seconds",
-  claimAtLeast: "97",
+  claimAtLeast: "97000000000000",
   redundancy: false,
   revertUnproven: false
 }
