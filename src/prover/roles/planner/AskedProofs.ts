@@ -11,10 +11,15 @@ import type { Stopped } from "../../../domain/planning/Planner.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { turnGrace } from "../../jobs/BlockJobs.ts"
 import { mergeRef } from "../../jobs/ProofJobs.ts"
+import type { ProofFailure } from "../pool/ProofFailure.ts"
 import type { ProverPool } from "../pool/ProverPool.ts"
 
 /** The reason that a cancelled job gives. */
 const uselessBy: Record<Stopped, string> = { superseded: "its proof is no longer needed", yielded: "another prover works on it" }
+
+/** Whether a request has failed only because the planner has cancelled a job that it shared. */
+export const wasDropped = (failure: ProofFailure): boolean =>
+  failure._tag === "ProvingFailed" && Object.values(uselessBy).some((why) => failure.reason.endsWith(why))
 
 /** What the ledger and the planner know about an earlier request. */
 export interface RequestContext {
