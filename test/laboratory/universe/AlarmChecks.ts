@@ -105,6 +105,10 @@ const hasCause = ({ lateAt, now, plan, prover, stalledUntil, stallsSince }: Mome
     // A node without L1's news cannot know that the tip has moved.
     return stalls || recently({ by: ["Provider", "DiskFull"], lingers: 3 * minute })
   }
+  // All provers race for each revert, and one may lose three races in a row.
+  if (cause._tag === "RepeatedReverts" && ["announce", "revert"].includes(cause.kind)) {
+    return plan.provers.length > 1 && recently({ by: ["UnprovableBlock"], lingers: Infinity })
+  }
   // After a revert has dropped blocks, the ledger lacks them until it has made new ones.
   if (cause._tag === "LedgerUnavailable" && cause.reason.includes("the newest block is")) {
     return recently({ by: ["UnprovableBlock"], lingers: Infinity })

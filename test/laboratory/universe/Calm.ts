@@ -62,7 +62,9 @@ const thrift: Part = Effect.fnUntraced(function*(truth) {
   // A node needs about two thirds of this.
   const usual = 20 + slots * (3 + providers + Number(flags)) + 18 * (1 + providers) * transactions + 20 * updates
   // While a turn does not pay, the node reads its account and the price of gas once in each slot.
-  const allowed = usual + slotsWithUnusedTurn(truth) * (2 + 2 * providers)
+  const forTurns = slotsWithUnusedTurn(truth) * (2 + 2 * providers)
+  // A reader of the stream has the blocks that are not final read and proven again in each slot.
+  const allowed = usual + forTurns + (plan.isDefault ? slots * 8 : 0)
   const replacements = records.signatures.filter(({ kind, replaces }) => {
     // An update is cancelled if a rival's comes first.
     return replaces && (kind !== "nothing" || plan.provers.length === 1)

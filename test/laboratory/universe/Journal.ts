@@ -84,6 +84,8 @@ export type Invariant =
    * the target, it raises `SettlementOverdue`, unless that validator has had a fault.
    */
   | "silent wait"
+  /** A reader of the stream of settlements hears each event once, across its restarts, and in the end all of L1's. */
+  | "stream"
   /** No loop runs without time passing. */
   | "busy loop"
   /** A fault explains each alarm, and the alarm ends soon after the fault. */

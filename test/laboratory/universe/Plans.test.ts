@@ -3,12 +3,15 @@ import { assert, describe, test } from "@effect/vitest"
 import { Schema } from "effect"
 import { Alarm } from "../../../src/domain/Alarm.ts"
 import { alarmWithoutCause, silentStall, silentWait } from "./AlarmChecks.ts"
+import { clusterPlanOf } from "./cluster/Plan.ts"
 import { Fault, ledgerFaults, Plan, proverFaults, providerFaults } from "./Plan.ts"
 import { planOf } from "./RandomPlan.ts"
+import { rollupPlanOf } from "./rollup/RandomPlan.ts"
 import { plansOf } from "./scenarios/ScenarioPlans.ts"
 import { scenarioNames } from "./scenarios/Scenarios.ts"
 import { shrink } from "./Shrink.ts"
 import { isCalm } from "./Truth.ts"
+import { defaultRollupOf } from "./World.ts"
 
 const prover = { providers: 2, workers: 1, flags: false }
 const planWith = (...faults) => ({ ...planOf(1), provers: [prover, prover, prover], faults })
@@ -19,6 +22,16 @@ describe("plans", () => {
     const faults = plans.flatMap(({ faults }) => faults)
     assert.hasAllKeys(new Set(faults.map(({ _tag }) => _tag)), Object.keys(Fault.cases))
     assert.hasAllKeys(new Set(faults.flatMap((fault) => fault.how ?? [])), [...providerFaults, ...proverFaults, ...ledgerFaults])
+  })
+
+  test("most seeds of each side play the default rollup, with its leads and its leader's proof time", () => {
+    for (const make of [planOf, clusterPlanOf, rollupPlanOf]) {
+      const plans = Array.from({ length: 90 }, (_, at) => make(700_000 + at))
+      assert.closeTo(plans.filter(({ isDefault }) => isDefault).length, 60, 10)
+    }
+    const { parameters, leaderProofTime } = defaultRollupOf(planOf(700_001)).rollup
+    assert.isAbove(parameters.market.leadTime, 0)
+    assert.isDefined(leaderProofTime)
   })
 
   test("any 100 seeds in a row have a valid plan for every scenario, runs without faults, and runs with a fund", () => {

@@ -15,7 +15,10 @@ afterAll(() => runner.stop())
 const runSeed = remembered((seed: number) => runner.run(planOf(seed)), String)
 
 // Seed 7 is calm. Seeds 11 and 22 have a settlement fund, and 25 has led runs.
-test.each([1, 2, 3, 4, 5, 6, 7, 11, 22, 25])("ND-1, ND-3, ND-5: seed %i violates no invariant", async (seed) => {
+// Seeds 700001 and 700007 play the default rollup, and the second is calm.
+const seeds = [1, 2, 3, 4, 5, 6, 7, 11, 22, 25, 700_001, 700_007]
+
+test.each(seeds)("ND-1, ND-3, ND-5: seed %i violates no invariant", async (seed) => {
   const { log, violation } = await runSeed(seed)
   assert.isUndefined(violation, `${violation?.detail}; see \`npm run -s universe -- --seed ${seed}\``)
   assert.isTrue(log.some((line) => line.includes("code=BlocksSettled")))

@@ -9,9 +9,11 @@ import * as Simulation from "../../../../src/laboratory/Simulation.ts"
 import { Jobs, LeaseTerms } from "../../../../src/prover/jobs/Jobs.ts"
 import { roleNames } from "../../../../src/prover/rpc/RoleTransport.ts"
 import { openPurchases } from "../../../../src/prover/store/Purchases.ts"
+import { defaultRollup, joining } from "../DefaultRollup.ts"
 import type { Journal } from "../Journal.ts"
 import { Placement } from "../Placement.ts"
 import { ampleBudget } from "../Service.ts"
+import { StreamReader } from "../Streams.ts"
 import { usualGasPrice } from "../World.ts"
 import { Checks, Deeds } from "./Checks.ts"
 import { proofsIn, startHost } from "./Host.ts"
@@ -26,15 +28,22 @@ const terms = { heartbeat: 10_000, expiry: 60_000, isShared: true }
 /** After the last fault, all blocks until then settle and all alarms end within so many seconds. */
 const recoversWithin = 1_800
 
-const worldOf = ({ merges }: ClusterPlan) =>
+const account = Simulation.simulatedAccount(1)
+
+const resolved = () => defaultRollup({ blockTime, blockGas: 22_000, run: 4, floor: `${10n ** 10n}`, provingTime: 50 })
+
+const worldOf = ({ isDefault, merges }: ClusterPlan) =>
   Simulation.layer({
     seed: "universe",
+    ...isDefault && { parameters: resolved().rollup.parameters, provers: [account] },
     funds: 10n ** 24n,
     ledger: {
       hashing: "keccak256",
       blockTime: Duration.seconds(blockTime),
       checkpointInterval: 4,
-      price: { ...defaultModelLedger.price, floor: ProverPrice.make(10n ** 10n), demand: false, backlogStep: 0n }
+      price: isDefault
+        ? resolved().rollup.price
+        : { ...defaultModelLedger.price, floor: ProverPrice.make(10n ** 10n), demand: false, backlogStep: 0n }
     },
     chain: { gasPrice: usualGasPrice, proofSystems: [merges ? "ultrahonk" : "groth16"] }
   })
@@ -44,13 +53,22 @@ const present = (changes) => Effect.map(Stream.runHead(changes), Option.getOrThr
 const live = Effect.fnUntraced(function*(plan: ClusterPlan, journal: Journal) {
   yield* journal.open
   const run = { plan, journal, deeds: new Deeds(journal) }
-  const settling = { redundancy: false, blocksPerUpdate: 4 }
-  const operator = yield* Simulation.makeOperator({ name: "cluster", account: Simulation.simulatedAccount(1), proofs: proofsIn(plan), settling })
+  const joined = plan.isDefault ? joining(resolved()) : {}
+  const settling = { ...joined.settling, redundancy: false, blocksPerUpdate: 4 }
+  const operator = yield* Simulation.makeOperator({
+    ...joined,
+    name: "cluster",
+    account,
+    proofs: proofsIn(plan),
+    settling
+  })
   const purchases = plan.buys ? yield* Effect.provideContext(openPurchases({ dailyBudget: ampleBudget }), operator.ports) : undefined
   const placement = yield* Placement.make(plan.seed, plan.hosts.filter(controls).length)
   const hosts = yield* Effect.forEach(plan.hosts, (_, place) => startHost(run, { operator, placement, purchases }, place))
   const [{ alarms, leases }] = hosts
   const chain = yield* ModelChain
+  const reader = new StreamReader(journal, operator)
+  yield* Effect.forkScoped(reader.follow(false))
   const checks = new Checks(run, hosts)
   const written = new Map<string, string>()
   const write = (source: string, text: string) => {
@@ -68,8 +86,14 @@ const live = Effect.fnUntraced(function*(plan: ClusterPlan, journal: Journal) {
     write("ALARMS", active.map(({ cause, hosts, severity }) => `${severity} ${cause._tag} of ${hosts}`).join("; ") || "none")
     checks.look({ tip, holders, alarms: active, jobs: yield* present(Context.get(operator.ports, Jobs).changes) })
     const end = Math.max(lastFaultEnds(plan), 600)
-    if (journal.now > end + recoversWithin) journal.violate("progress", `after the faults, the tip is ${tip}, with ${active.length} alarms`)
-    return tip * blockTime >= end && active.length === 0
+    const isRecovered = tip * blockTime >= end && active.length === 0
+    const blocks = yield* chain.blocks
+    const unheard = isRecovered ? reader.differenceTo(blocks, blocks.length - 3) : undefined
+    if (journal.now > end + recoversWithin) {
+      const state = `after the faults, the tip is ${tip}, with ${active.length} alarms`
+      journal.violate(unheard ? "stream" : "progress", unheard ?? state)
+    }
+    return isRecovered && unheard === undefined
   })
   yield* Effect.raceFirst(journal.violation, Effect.repeat(look, { schedule: Schedule.spaced("10 seconds"), until: (isOver) => isOver }))
   const failure = journal.lines.find((line) => line.includes("failed and will restart"))

@@ -8,6 +8,7 @@ import { Schema } from "effect"
 import { seededRandom } from "../../../../src/devnet/ledger/SeededRandom.ts"
 import { Dependency } from "../../../../src/domain/conditions/Dependencies.ts"
 import { between, endOf, lasting } from "../Plan.ts"
+import { playsDefault } from "../RandomPlan.ts"
 
 /**
  * - `cut`: each request fails at once.
@@ -36,6 +37,8 @@ export const ClusterPlan = Schema.Struct({
   merges: Schema.Boolean,
   /** Whether proofs come from a service. */
   buys: Schema.Boolean,
+  /** Whether the rules are those of `../DefaultRollup.ts`. Otherwise the rollup has an open race without a fund. */
+  isDefault: Schema.optionalKey(Schema.Boolean),
   faults: Schema.Array(Fault)
 })
 export type ClusterPlan = typeof ClusterPlan.Type
@@ -64,5 +67,6 @@ export const clusterPlanOf = (seed: number): ClusterPlan => {
     const period = how === "flaps" ? { period: pick([10, 45, 100, 200]) } : {}
     return { at: 120 + random.integer(600), lasts: pick([90, 400, 900, 1_200]), dependency, hosts: hit, how, ...period }
   })
-  return { side: "cluster", seed: String(seed), hosts, workers: 1 + random.integer(2), merges: random.chance(2, 3), buys, faults }
+  const machines = { hosts, workers: 1 + random.integer(2), merges: random.chance(2, 3), buys }
+  return { side: "cluster", seed: String(seed), ...machines, isDefault: playsDefault(seed), faults }
 }

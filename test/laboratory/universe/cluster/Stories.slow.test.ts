@@ -55,4 +55,5 @@ test("ND-5: two provers that lack different things are no cover for each other",
   assert.notMatch(log.findLast((line) => line.includes("ALARMS") && Number.parseFloat(line) < 760), /warning/)
 })
 
-test.each([9717, 9733])("ND-3, ND-4: seed %i violates no invariant", (seed) => play(clusterPlanOf(seed)))
+// The last one plays the default rollup.
+test.each([9717, 9733, 700_007])("ND-3, ND-4: seed %i violates no invariant", (seed) => play(clusterPlanOf(seed)))

@@ -94,6 +94,8 @@ export const RollupPlan = Schema.Struct({
   market: Schema.Boolean,
   /** With `market`, whether provers book runs (ST-12). */
   ledRuns: Schema.optionalKey(Schema.Boolean),
+  /** With `market`, `ledRuns` and `closeOnPause`: whether the rules are those of `../DefaultRollup.ts`. */
+  isDefault: Schema.optionalKey(Schema.Boolean),
   /** Whether the provers raise the price, so that headers depend on L1 (FM-3). */
   flags: Schema.Boolean,
   /** Whether a governor decides. Otherwise the validators do (CP-5). */

@@ -4,6 +4,8 @@ import { sumOf } from "../../../../src/domain/Amount.ts"
 import { doneTwice, lostMoney } from "../ChainChecks.ts"
 import type { Invariant, Journal } from "../Journal.ts"
 import { endOf } from "../Plan.ts"
+import { expectWithin } from "../Recovery.ts"
+import { StreamReader } from "../Streams.ts"
 import { unnamedCause } from "./Blame.ts"
 import { playFault } from "./Faults.ts"
 import { faultsAt, posterNames, proverNames, type RollupPlan, validatorNames } from "./Plan.ts"
@@ -79,7 +81,9 @@ export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal:
 
   const team = new Team(world, { posters, provers, validators }, signatures)
   const check = monitor(world, { posters, provers, validators }, signatures, team)
+  const reader = new StreamReader(journal, provers[0].operator)
   const life = Effect.all([
+    reader.follow(faultsAt(plan, "Provider").some(({ how }) => how === "prunedLogs")),
     // Processes do not start in step.
     Effect.forEach(parties, (party) => Effect.delay(party.restart(), 700)),
     ...plan.faults.map((fault) => playFault(world, parties, signatures, fault)),
@@ -87,5 +91,8 @@ export const playRollup = Effect.fnUntraced(function*(plan: RollupPlan, journal:
     watchRollup(world, validators),
     Stream.runForEach(world.l1.changes, () => check)
   ], { concurrency: "unbounded" })
-  yield* Effect.raceAllFirst([life, journal.violation, expectRecovery(world, { posters, provers, validators }, team)])
+  const unheard = Effect.map(world.l1.blocks, (blocks) => reader.differenceTo(blocks, blocks.length - 3))
+  const recovery = expectRecovery(world, { posters, provers, validators }, team)
+  const ending = Effect.andThen(recovery, expectWithin(world, 180, "stream", unheard))
+  yield* Effect.raceAllFirst([life, journal.violation, ending])
 }, Effect.scoped)

@@ -4,7 +4,7 @@ import { Schema } from "effect"
 import { readPlan } from "../PlanFile.ts"
 import { Runner } from "../Runner.ts"
 import { posterNames, proverNames, RollupPlan } from "./Plan.ts"
-import { simplePlanOf } from "./RandomPlan.ts"
+import { rollupPlanOf, simplePlanOf } from "./RandomPlan.ts"
 import { seats } from "./World.ts"
 
 const runner = new Runner()
@@ -167,6 +167,8 @@ test("provers send an update again that a deep reorganisation has turned into a 
 })
 
 test.each([5000, 5005, 5028])("seed %i violates no invariant", (seed) => play(simplePlanOf(seed)))
+
+test("a seed of the default rollup violates no invariant", () => play(rollupPlanOf(700_007)))
 
 test("two new buyers do not leave the first update to each other", () => {
   const buyer = { workers: 4, seconds: 4, buys: true }
