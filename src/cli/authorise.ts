@@ -9,6 +9,7 @@ import { publicHintKey, vouch, voucherData } from "../prover/gossip/HintSignatur
 import { readAccountKey } from "../chains/l1/account/AccountKey.ts"
 import { readDeployment } from "../chains/l1/contracts/Deployment.ts"
 import { openSigner } from "../chains/l1/account/Signer.ts"
+import { keepLimits } from "../prover/node/NodeConfig.ts"
 import { identityFile, makeDataFolder } from "../prover/node/NodeFiles.ts"
 import { hintDomain, hintSecretOf } from "../prover/node/Ports.ts"
 import { configuration, readConfiguration } from "./support/configuration.ts"
@@ -24,9 +25,11 @@ export const authorise = Command.make(
     )
   },
   Effect.fn(function*({ keyFile, ...flags }) {
-    const { data, l1 } = yield* readConfiguration(flags)
+    const config = yield* readConfiguration(flags)
+    const { data, l1 } = config
     const domain = hintDomain(yield* readDeployment(l1.addressesFile))
     yield* makeDataFolder(data)
+    yield* keepLimits(config)
     const key = publicHintKey(hintSecretOf(yield* openSigner(l1), yield* loadIdentity(join(data, identityFile))))
     if (Option.isSome(keyFile)) return yield* Console.log(vouch(domain, key, yield* readAccountKey({ keyFile: keyFile.value })))
     const voucher = voucherData(domain, key)

@@ -1,9 +1,11 @@
 /**
  * The limits of spending that `lignum init` writes, and what it says about them.
  */
+import { Struct } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { confirmsEarnings } from "../../chains/l1/EarningsSources.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, exactAmount, exactEther, gwei, inUnit, shortAmount } from "../../domain/Ether.ts"
 import { newestFork } from "../../domain/fees/ForkGas.ts"
 import type { OperatorLimits } from "../../domain/fees/MarketSizing.ts"
@@ -38,7 +40,10 @@ const sectionOf = (limits: Partial<OperatorLimits>): Limits["settling"] => {
 export const chooseLimits = (join: JoinFile, { dailyBudget, grossDailyBudget, ...chosen }: ChosenLimits): Limits => {
   const highestBaseFee = chosen.highestBaseFee ?? refundedUpTo(join)
   const own = { ...dailyBudget !== undefined && { dailyBudget }, ...grossDailyBudget !== undefined && { grossDailyBudget } }
-  return { highestBaseFee, settling: sectionOf(withOwnLimits(deriveLimits(join, highestBaseFee), own)) }
+  const derived = deriveLimits(join, highestBaseFee)
+  // The node derives a development chain's large budgets itself. In the file, they would also hold on any later chain.
+  const written = isDevelopmentChain(join.chainId) ? Struct.omit(derived, ["dailyBudget", "grossDailyBudget"]) : derived
+  return { highestBaseFee, settling: sectionOf(withOwnLimits(written, own)) }
 }
 
 /** What the node may spend, as a clause. */

@@ -12,7 +12,7 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { newestFork } from "../../domain/fees/ForkGas.ts"
-import { limitsFor, type OperatorLimits } from "../../domain/fees/MarketSizing.ts"
+import { limitsFor, mostDerivedLoss, type OperatorLimits } from "../../domain/fees/MarketSizing.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"
 import { grossBudgetOf } from "../../domain/outbox/NetBudget.ts"
 import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
@@ -65,26 +65,34 @@ export type NodeLimits = typeof NodeLimits.Type
 /** A node that has run before limits were derived keeps what it had. */
 const earlierLimits: NodeLimits = { settling: {}, work: { unblockAtLoss: false } }
 
+/** Only a development chain gives a derived limit above the cap, and that must not last into a chain with real money. */
+const isLeftFromTest = ({ settling: { dailyBudget = 0n } }: NodeLimits, joined: Joined | undefined): boolean =>
+  dailyBudget > mostDerivedLoss && joined !== undefined && !isDevelopmentChain(joined.chainId)
+
 /**
  * The limits of the node with this data folder.
  *
  * @param joined undefined while the rollup is not deployed
  */
-export const limitsIn = (
+export const limitsIn = Effect.fnUntraced(function*(
   data: string,
   joined: Joined | undefined
-): Effect.Effect<NodeLimits, ConfigurationUnusable, FileSystem.FileSystem> =>
-  Effect.suspend(() => {
-    const has = (name: string): boolean => existsSync(join(data, name))
-    if (has(limitsFile)) return readConfigurationFile(NodeLimits, join(data, limitsFile))
-    if (has(storeFile) || has(identityFile)) return Effect.succeed(earlierLimits)
-    return Effect.succeed({ settling: joined === undefined ? {} : deriveLimits(joined), work: { unblockAtLoss: true } })
-  })
+): Effect.fn.Return<NodeLimits, ConfigurationUnusable, FileSystem.FileSystem> {
+  const has = (name: string): boolean => existsSync(join(data, name))
+  const stored = has(limitsFile) ? yield* readConfigurationFile(NodeLimits, join(data, limitsFile)) : undefined
+  if (stored !== undefined && !isLeftFromTest(stored, joined)) return stored
+  if (stored === undefined && (has(storeFile) || has(identityFile))) return earlierLimits
+  return { settling: joined === undefined ? {} : deriveLimits(joined), work: { unblockAtLoss: true } }
+})
 
 /** Call it before anything else in the folder shows that the node has run. */
-export const storeLimits = (data: string, limits: NodeLimits): Effect.Effect<void, Error, FileSystem.FileSystem> =>
-  Effect.suspend(() => {
-    const file = join(data, limitsFile)
-    if (limits === earlierLimits || existsSync(file)) return Effect.void
-    return writeJson(file, Schema.encodeSync(NodeLimits)(limits), 0o600)
-  })
+export const storeLimits = Effect.fnUntraced(function*(
+  data: string,
+  limits: NodeLimits
+): Effect.fn.Return<void, Error, FileSystem.FileSystem> {
+  if (limits === earlierLimits) return
+  const file = join(data, limitsFile)
+  const stored = existsSync(file) ? yield* readConfigurationFile(NodeLimits, file) : undefined
+  const isLower = (limits.settling.dailyBudget ?? 0n) < (stored?.settling.dailyBudget ?? 0n)
+  if (stored === undefined || isLower) yield* writeJson(file, Schema.encodeSync(NodeLimits)(limits), 0o600)
+})

@@ -1,6 +1,6 @@
 /** What a node stores at its first start, so that no later file from the rollup's team changes it. */
 import { Effect } from "effect"
-import { mkdirSync, readFileSync, rmSync } from "node:fs"
+import { chmodSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { privateKeyToAccount } from "viem/accounts"
 import { expect, it } from "vitest"
 import { toHex32 } from "../../../src/domain/Hash.ts"
@@ -78,4 +78,27 @@ it("another command runs only with its own code", async () => {
   expect(await codeFor(["sh", "other.sh"])).not.toBe(code)
   expect(await refusal(admit(code))).toContain("starts the program `sh other.sh`")
   expect(JSON.parse(readFileSync(at("data/commands.json"), "utf8")).commands).toHaveLength(2)
+})
+
+it("`authorise` before the first start leaves the node its derived limits", async () => {
+  write("join.json", withFund("100000000000"))
+  write("own.json", least())
+  write("l1.key", toHex32(1n))
+  chmodSync(at("l1.key"), 0o600)
+  const before = limitsOf(await embedded())
+  expect((await lignumHere(["authorise", "--config", at("own.json")])).code).toBe(0)
+  expect(limitsOf(await start())).toEqual(before)
+})
+
+it("the budgets of a development chain do not last into a chain with real money", async () => {
+  write("join.json", { ...withFund("100000000000"), chainId: 31_337 })
+  await lignumHere(["init", "--join", at("join.json"), "--config", at("prover.json"), "--l1-key-file", at("l1.key"), "--l1", url])
+  const ofInit = () => run(readNodeConfig(at("prover.json")))
+  expect([(await ofInit()).settling.dailyBudget, (await start()).settling.dailyBudget]).toEqual([100n * ether, 100n * ether])
+
+  write("join.json", withFund("100000000000"))
+  const fresh = limitsOf(await embedded({ data: at("new") }))
+  expect([limitsOf(await ofInit()), limitsOf(await start())]).toEqual([fresh, fresh])
+  write("join.json", withFund("200000000000"))
+  expect(limitsOf(await start())).toEqual(fresh)
 })
