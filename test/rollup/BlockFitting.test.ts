@@ -7,8 +7,8 @@ const adding = (inputs) => ({ proverGas: sumOf(inputs) })
 
 const fit = (inputs, execute = adding) => {
   let executions = 0
-  const counted = (count) => Effect.sync(() => (executions++, execute(inputs.slice(0, count))))
-  return { ...Effect.runSync(fitBlock(100n, inputs.length, counted)), executions }
+  const counted = (some) => Effect.sync(() => (executions++, execute(some)))
+  return { ...Effect.runSync(fitBlock(100n, inputs, counted)), executions }
 }
 
 it("a block that fits is executed once", () => {
@@ -22,7 +22,12 @@ it.each([1, 2, 99, 100])("a block gets all %i inputs before one that is too larg
 })
 
 it.each([[adding], [(inputs) => inputs.length === 0 ? undefined : adding(inputs)]])("blames a first input that fits no block", (execute) => {
-  expect(fit([101n, 1n], execute)).toMatchObject({ _tag: "InputTooLarge", gas: 101n })
+  expect(fit([101n, 1n], execute)).toMatchObject({ _tag: "InputTooLarge", index: 0, gas: 101n })
+})
+
+it("blames a later input that fits no block, if those before it make none", () => {
+  const unlessIdle = (inputs) => sumOf(inputs) === 0n ? undefined : adding(inputs)
+  expect(fit([0n, 0n, 101n, 1n], unlessIdle)).toMatchObject({ _tag: "InputTooLarge", index: 2, gas: 101n })
 })
 
 it.each([
