@@ -42,11 +42,19 @@ const fromFund = ({ checkpointInterval, parameters }: DayTerms, blocks: number):
   return BigInt(updates) * fullUpdateCost(rules, rules.refundMaxBaseFee) + advanceFor(rules)
 }
 
-/** In wei. A rollup without a ceiling counts the highest price that provers can vote for. */
-export const mostInHonestDay = (terms: DayTerms): bigint => {
-  const { blockGas, blockTime, floor, hasSource, parameters } = terms
+export type Pace = Pick<DayTerms, "blockGas" | "blockTime">
+
+const periodsIn = ({ blockTime }: Pace): number => Math.ceil(day / Math.max(Duration.toMillis(blockTime), 1))
+
+/**
+ * In wei. A rollup without a ceiling counts the highest price that provers can vote for.
+ *
+ * @param first the sizes of the deployment. Smaller or slower batches do not lessen a source's traffic.
+ */
+export const mostInHonestDay = (terms: DayTerms, first: Pace = terms): bigint => {
+  const { blockGas, floor, hasSource, parameters } = terms
   const { blocks, gas } = busiest[hasSource ? "source" : "sequencer"]
-  const periods = Math.ceil(day / Math.max(Duration.toMillis(blockTime), 1))
+  const periods = Math.max(periodsIn(terms), Math.ceil(periodsIn(first) * (first.blockGas / blockGas)))
   const price = terms.ceiling ?? floor * BigInt(parameters.signalMax) / signalOne
   return roundedUp(BigInt(gas * periods) * BigInt(blockGas) * price + fromFund(terms, blocks * periods))
 }

@@ -17,8 +17,9 @@ export interface PaymentBudget extends GasBudget {
 
 const limitFrom = ({ rollup, source }: JoinFile, changes: TermChanges, block: number): bigint => {
   const later = standingChanges(changes).filter(({ fromBatch }) => fromBatch > block)
+  const first = { blockGas: Number(rollup.blockGas), blockTime: rollup.blockTime }
   return [termsAt(rollup, changes, block), ...later]
-    .map((terms) => mostInHonestDay({ ...rollup, ...terms, hasSource: source !== undefined }))
+    .map((terms) => mostInHonestDay({ ...rollup, ...terms, hasSource: source !== undefined }, first))
     .reduce((most, each) => max(most, each))
 }
 

@@ -9,7 +9,7 @@ import { ether } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
 import { type L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
-import { mostInHonestDay } from "../../domain/fees/HonestDay.ts"
+import { mostInHonestDay, type Pace } from "../../domain/fees/HonestDay.ts"
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
@@ -36,8 +36,8 @@ export interface Plan {
   readonly account: Pick<RollupFile["l1"], "dailyBudget" | "dailyPayments">
   readonly hasSource: boolean
   readonly schedule?: GasSchedule | undefined
-  /** That of the deployment, if the terms have changed. */
-  readonly firstBlockGas?: number
+  /** The sizes of the deployment, if the terms have changed. */
+  readonly first?: Pace
   /** Undefined unless the traffic of a source is known. The forecast then counts half-full blocks. */
   readonly workload: Workload | undefined
   /** The gas of calls, if there is no `workload`. Default: that of Groth16. */
@@ -67,7 +67,7 @@ export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
   const { blockGas, blockTime, ceiling, floor, schedule } = change
   const bound = ceiling !== undefined && { ceiling: ProverPrice.make(ceiling) }
   const price = { ...plan.terms.price, floor: ProverPrice.make(floor), ...bound }
-  return { firstBlockGas: plan.terms.blockGas, ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
+  return { first: plan.terms, ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
 }
 
 export const loadOf = ({ terms, workload }: Plan): DailyLoad => {
@@ -91,9 +91,9 @@ export const costOf = (plan: Plan, baseFee: bigint = plan.gasPrice.baseFee): Dai
   return dailyCost(loadOf(plan), costTermsOf(plan), { ...plan.gasPrice, baseFee })
 }
 
-function* usualLimitFacts({ account, hasSource, terms }: Plan): Generator<Fact> {
+function* usualLimitFacts({ account, first, hasSource, terms }: Plan): Generator<Fact> {
   if (account.dailyPayments !== undefined) return
-  const limit = mostInHonestDay({ ...terms, ...terms.price, hasSource })
+  const limit = mostInHonestDay({ ...terms, ...terms.price, hasSource }, first)
   yield ["l1.dailyPayments", ether(limit), "by default: no honest day costs more"]
 }
 
@@ -105,7 +105,7 @@ export const forecastRollup = (plan: Plan): RollupForecast => {
   const limits = limitsOn({ ...account, ...terms.price })
   const assumed = { costTerms: costTermsOf(plan), ceiling: terms.price.ceiling, gasPrice, load: loadOf(plan), isMeasured: sizing !== undefined }
   const costs = costFacts({ ...assumed, cost, hasSource, inSpike, isForkAssumed: plan.isForkAssumed ?? true })
-  const { firstBlockGas = terms.blockGas, schedule } = plan
+  const { first: { blockGas: firstBlockGas } = terms, schedule } = plan
   const worst = workload && reviewWorstCase(workload, { blockGas: terms.blockGas, firstBlockGas, schedule })
   const redundancy = forecastRedundancy({
     parameters: terms.parameters,

@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, rmSync } from "node:fs"
 import { join } from "node:path"
-import { Effect, Logger } from "effect"
+import { Duration, Effect, Logger } from "effect"
 import { expect, it } from "vitest"
 import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
@@ -42,4 +42,14 @@ it("a poster that cannot write its record keeps it in memory, and goes on", asyn
   const { budget } = await open("recommended")
   const entry = { account: `0x${"11".repeat(20)}`, nonce: 1, worst: 5n, cost: 5n, at: 1 }
   expect(await run(Effect.provide(Effect.andThen(budget.write([entry]), budget.read), Logger.layer([])))).toEqual([entry])
+})
+
+it.each([
+  ["smaller", ({ blockGas, blockTime }) => ({ blockGas: Number(blockGas) / 10, blockTime: `${Duration.toSeconds(blockTime)} seconds` })],
+  ["slower", ({ blockGas }) => ({ blockGas: Number(blockGas), blockTime: "1 hour" })]
+])("%s batches do not lower the limit, because the chain's traffic stays", async (_, sizesAfter) => {
+  const { budget, joinFile: { genesis, registry, rollup } } = await open("recommended")
+  const prices = { floor: `${rollup.price.floor} wei`, ceiling: `${8n * rollup.price.floor} wei` }
+  write("terms.json", { genesis, registry, changes: [{ fromBatch: 100, ...prices, ...sizesAfter(rollup) }] })
+  expect(await run(budget.derivedFrom(100))).toBeGreaterThanOrEqual(budget.daily)
 })
