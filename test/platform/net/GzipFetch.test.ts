@@ -18,7 +18,7 @@ const encoded = (name, bytes) => serve((_, response) => response.setHeader("cont
 
 it("an L1 provider's gzip is decoded, and its Brotli is not", async () => {
   expect(await ask(await encoded("gzip", gzipSync(answer)))).toBe("0x1")
-  await expect(ask(await encoded("br", brotliCompressSync(answer)))).rejects.toThrow("not with JSON-RPC")
+  await expect(ask(await encoded("br", brotliCompressSync(answer)))).rejects.toThrow("it answers in Brotli")
 })
 
 it("a redirect keeps the request, and shows no password to another server", async () => {
