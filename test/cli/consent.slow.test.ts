@@ -88,3 +88,13 @@ live("a script proposes a wind-down to an unused address only with --yes", (its)
     assert.strictEqual(yield* its.sent, before)
     assert.strictEqual((yield* run(...proposing, "--yes")).code, 0)
   }))
+
+live("a deployed sequencer cannot take up the backlog term, also with --yes", ({ at, configuration, configure, deploy }) =>
+  Effect.gen(function*() {
+    yield* deploy
+    const before = readFileSync(at("join.json"), "utf8")
+    configure({ price: { ...configuration.price, backlog: true } })
+    const { code, stderr } = yield* run("deploy", "--config", at("rollup.json"), "--yes")
+    assert.deepStrictEqual([code, /pays provers to stall/.test(stderr)], [2, true], stderr)
+    assert.strictEqual(readFileSync(at("join.json"), "utf8"), before)
+  }))

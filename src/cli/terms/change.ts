@@ -103,7 +103,7 @@ export const termsChange = Command.make(
       yield* expectYes(question, { yes, json: asJson })
     }
     // Smaller batches may be the only way to go on settling, so they need no consent.
-    if (risks.length > 0 && hasRealMoney(join.chainId) && change.blockGas >= before.blockGas) {
+    if (risks.length > 0 && hasRealMoney(join.chainId) && change.floor < before.floor) {
       const question = { text: "Change the terms in spite of that risk?", otherwise: "the terms were not changed" }
       yield* expectYes(question, { yes, json: asJson })
     }

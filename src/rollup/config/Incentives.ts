@@ -99,8 +99,15 @@ export const draftWarnings = (
   })
 }
 
-/** The risks that a change of terms adds. Only an upgrade lets the age bonus follow a lower price. */
-export const addedRisks = (parameters: ProtocolParameters, before: Terms, after: Terms): ReadonlyArray<Risk> => {
-  const known = Array.from(incentiveRisks(parameters, before), ({ subject }) => subject)
-  return [...incentiveRisks(parameters, after)].filter(({ subject }) => !known.includes(subject))
+type Added = (parameters: ProtocolParameters, before: Terms, after: Terms) => ReadonlyArray<Risk>
+
+const addedAmong = (risksOf: typeof incentiveRisks): Added => (parameters, before, after) => {
+  const known = Array.from(risksOf(parameters, before), ({ subject }) => subject)
+  return [...risksOf(parameters, after)].filter(({ subject }) => !known.includes(subject))
 }
+
+/** The risks that a change of terms adds. Only an upgrade lets the age bonus follow a lower price. */
+export const addedRisks: Added = addedAmong(incentiveRisks)
+
+/** Those of them that other terms would avoid. */
+export const avoidableRisks: Added = addedAmong(termRisks)

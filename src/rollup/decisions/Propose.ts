@@ -20,7 +20,7 @@ import { firstRulesOf, termsAt, type TermChanges } from "../../domain/source/Ter
 import { upgradeWarnings } from "../config/Incentives.ts"
 import { CreationSearch, searched } from "../trust/CreationSearch.ts"
 import { createSuccessor, planSuccessor } from "../creation/Deploy.ts"
-import { checkMarket, checkReach, fixedAmong, joinFileOf, withVerifiersOf } from "../deploy/DeployRollup.ts"
+import { checkMarket, checkReach, fixedAmong, joinFileOf, refuseUnsafeEdit, withVerifiersOf } from "../deploy/DeployRollup.ts"
 import { type Deployable, readDeployable } from "../deploy/Deployable.ts"
 import { type CreatedContract, sourcesOf, writeExplorerFiles } from "../deploy/ExplorerFiles.ts"
 import { leadWarnings } from "../deploy/MarketSummary.ts"
@@ -135,6 +135,7 @@ const checkUpgrade = Effect.fnUntraced(function*(files: WithConfig, stated: Depl
   yield* refuseOtherLedger(files.config, files.join, join)
   const rollup = yield* checkMarket(stated, deployment, deployment.stateUpdate)
   yield* checkReach(rollup)
+  yield* refuseUnsafeEdit(rollup, deployment)
   const requirements = requirementsOf(yield* l1Reader, deployment, { parameters: rollup.file.parameters })
   const differences = yield* requirements.find(({ name }) => name === "parameters")!.problem
   const fixed = differences === undefined ? [] : fixedAmong(differences)

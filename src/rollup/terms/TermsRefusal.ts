@@ -8,17 +8,24 @@ import type { JoinFile } from "../../chains/JoinFile.ts"
 import { hasRealMoney } from "../../domain/DevelopmentChain.ts"
 import { gasText } from "../../domain/Gas.ts"
 import { batchCapOf } from "../../domain/source/BatchCap.ts"
-import type { TermChange } from "../../domain/source/Terms.ts"
+import { type TermChange, termsAt } from "../../domain/source/Terms.ts"
+import { avoidableRisks } from "../config/Incentives.ts"
 import { priceWarnings } from "../config/Mistakes.ts"
 import { readRollupFile } from "../config/readRollupFile.ts"
 import { readSpeed } from "../config/Workload.ts"
+import { blockGasAboveCap, withBacklog } from "../deploy/Refusals.ts"
 
 const readMaxBlockGas = Effect.fnUntraced(function*(config: string) {
   const [{ keys }] = (yield* readRollupFile(config)).proofSystems
   return (yield* readSpeed(resolve(dirname(config), keys))).maxBlockGas
 }, Effect.orElseSucceed(() => undefined))
 
-const priceFaultOf = ({ blockGas, floor }: TermChange): string | undefined => [...priceWarnings(floor, blockGas, true)][0]
+/** @param hasSource whether the fees are those of a batch */
+const addedPriceFault = (before: TermChange, after: TermChange, hasSource: boolean): string | undefined => {
+  const faultOf = ({ blockGas, floor }: TermChange): string | undefined => [...priceWarnings(floor, blockGas, hasSource)][0]
+  const onlyShrinks = after.floor === before.floor && after.blockGas <= before.blockGas
+  return onlyShrinks || faultOf(before) !== undefined ? undefined : faultOf(after)
+}
 
 /** @param config the path of `rollup.json` */
 export const refusalOf = Effect.fnUntraced(function*(
@@ -33,5 +40,19 @@ export const refusalOf = Effect.fnUntraced(function*(
     return `a user could fill a batch of ${gasText(after.blockGas)} with work that provers cannot bear, ` +
       `which stops settlement. Name a --block-gas of at most ${cap}`
   }
-  return after.floor === before.floor || priceFaultOf(before) !== undefined ? undefined : priceFaultOf(after)
+  const [risk] = avoidableRisks(join.rollup.parameters, before, after)
+  if (risk !== undefined) return `${risk.subject}: ${risk.problem}. A safe value is ${risk.values}`
+  return addedPriceFault(before, after, true)
 })
+
+/** A sequencer's team changes its terms in `rollup.json`, from which `deploy` writes the next `join.json`. */
+export const refusalOfEdit = (present: JoinFile, next: JoinFile, maxBlockGas: number | undefined): string | undefined => {
+  if (next.source !== undefined) return undefined
+  if (next.rollup.price.backlogStep > 0n && present.rollup.price.backlogStep === 0n) return withBacklog
+  if (!hasRealMoney(next.chainId)) return undefined
+  const before = termsAt(present.rollup, [], 0)
+  const after = termsAt(next.rollup, [], 0)
+  const cap = batchCapOf(undefined, maxBlockGas)
+  if (after.blockGas > Math.max(cap, before.blockGas)) return blockGasAboveCap(after.blockGas, cap)
+  return addedPriceFault(before, after, false)
+}
