@@ -107,7 +107,7 @@ const hasCause = ({ lateAt, now, plan, prover, stalledUntil, stallsSince }: Mome
   }
   // All provers race for each revert, and one may lose three races in a row.
   if (cause._tag === "RepeatedReverts" && ["announce", "revert"].includes(cause.kind)) {
-    return plan.provers.length > 1 && recently({ by: ["UnprovableBlock"], lingers: Infinity })
+    return plan.provers.length > 1 && recently({ by: [...provingFaults, "ServiceDown"], lingers: Infinity })
   }
   // After a revert has dropped blocks, the ledger lacks them until it has made new ones.
   if (cause._tag === "LedgerUnavailable" && cause.reason.includes("the newest block is")) {
