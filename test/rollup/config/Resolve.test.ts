@@ -9,6 +9,7 @@ import { provePossession, validatorKeyPairFrom } from "../../../src/domain/Quoru
 import { documentOf } from "../../../src/platform/config/ConfigurationFile.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { recordOf, withRecord } from "../../../src/rollup/config/DeployedValues.ts"
+import { withExpectedRules } from "../../../src/rollup/config/MarketTerms.ts"
 import { readRollupFile } from "../../../src/rollup/config/readRollupFile.ts"
 import { resolveRollup } from "../../../src/rollup/config/Resolve.ts"
 import { reserveOf, rollupConfigOf, RollupTerms } from "../../../src/rollup/config/RollupTerms.ts"
@@ -51,6 +52,12 @@ describe("a new rollup", () => {
         signalIdle: Duration.minutes(38)
       }
     })
+  })
+
+  it("with very slow blocks counts votes only after its leader's time", async () => {
+    const file = await read({ ...sequenced, blockTime: "10 minutes", settling: { blocksPerUpdate: 128, maxBlocks: 128 } })
+    const { market } = withExpectedRules(file, { id: "own", merges: true, maxBlocks: 128 }).parameters
+    expect(market.signalIdle).toBeGreaterThan(market.leadTime)
   })
 
   it("has derived values that follow an edit of the price", async () => {
