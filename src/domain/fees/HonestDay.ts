@@ -44,6 +44,12 @@ const fromFund = ({ checkpointInterval, parameters }: DayTerms, blocks: number):
 
 export type Pace = Pick<DayTerms, "blockGas" | "blockTime">
 
+/** A source's batches close early when they are full, so there may be far more than `blockTime` says. */
+export const atPaceOf = (terms: DayTerms, blocksADay: number): DayTerms => {
+  if (!terms.hasSource || blocksADay <= periodsIn(terms)) return terms
+  return { ...terms, blockTime: Duration.millis(day / blocksADay) }
+}
+
 const periodsIn = ({ blockTime }: Pace): number => Math.ceil(day / Math.max(Duration.toMillis(blockTime), 1))
 
 /**

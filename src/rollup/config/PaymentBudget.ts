@@ -2,12 +2,13 @@
  * The limit of what a rollup's account pays to provers in 24 hours: the team's own figure, or else the most that an
  * honest day can cost under the current terms.
  */
-import { Effect, type FileSystem } from "effect"
+import { Clock, Effect, type FileSystem } from "effect"
 import { max } from "effect/BigInt"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { budgetInFile, budgetInMemory, type GasBudget } from "../../chains/l1/account/GasBudget.ts"
-import { mostInHonestDay } from "../../domain/fees/HonestDay.ts"
+import { atPaceOf, mostInHonestDay } from "../../domain/fees/HonestDay.ts"
 import { standingChanges, type TermChanges, termsAt } from "../../domain/source/Terms.ts"
+import { day } from "../../domain/SpanText.ts"
 import { termsReader } from "../terms/TermsFile.ts"
 
 export interface PaymentBudget extends GasBudget {
@@ -15,11 +16,20 @@ export interface PaymentBudget extends GasBudget {
   readonly derivedFrom?: (block: number) => Effect.Effect<bigint>
 }
 
-const limitFrom = ({ rollup, source }: JoinFile, changes: TermChanges, block: number): bigint => {
+/** Only settled batches count, because stolen keys can invent the others. */
+const settledADay = ({ source }: JoinFile, oldestUnsettled: number, now: number): number => {
+  if (source === undefined || oldestUnsettled === Infinity) return 0
+  const days = (now - 1_000 * Number(source.start.timestamp)) / day
+  return (oldestUnsettled - 1) / Math.max(days, 1)
+}
+
+const limitFrom = (join: JoinFile, changes: TermChanges, block: number, now: number): bigint => {
+  const { rollup, source } = join
   const later = standingChanges(changes).filter(({ fromBatch }) => fromBatch > block)
   const first = { blockGas: Number(rollup.blockGas), blockTime: rollup.blockTime }
   return [termsAt(rollup, changes, block), ...later]
-    .map((terms) => mostInHonestDay({ ...rollup, ...terms, hasSource: source !== undefined }, first))
+    .map((terms) => atPaceOf({ ...rollup, ...terms, hasSource: source !== undefined }, settledADay(join, block, now)))
+    .map((terms) => mostInHonestDay(terms, first))
     .reduce((most, each) => max(most, each))
 }
 
@@ -57,10 +67,10 @@ export const openPaymentBudget = Effect.fnUntraced(function*(
   const readTerms = yield* termsReader(paths.terms, join)
   let known: TermChanges = []
   // The list only grows, so a file that is lost or half written changes nothing.
-  const derivedFrom = (block: number): Effect.Effect<bigint> =>
-    Effect.map(Effect.orElseSucceed(readTerms, () => known), (changes) => {
-      if (changes.length > known.length) known = changes
-      return limitFrom(join, known, block)
-    })
+  const derivedFrom = Effect.fnUntraced(function*(block: number): Effect.fn.Return<bigint> {
+    const changes = yield* Effect.orElseSucceed(readTerms, () => known)
+    if (changes.length > known.length) known = changes
+    return limitFrom(join, known, block, yield* Clock.currentTimeMillis)
+  })
   return { ...withMemory(yield* budgetInFile(yield* derivedFrom(Infinity), paths.payments)), derivedFrom }
 })

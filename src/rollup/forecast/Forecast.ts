@@ -9,7 +9,7 @@ import { ether } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
 import { type L1Fork, newestFork } from "../../domain/fees/ForkGas.ts"
-import { mostInHonestDay, type Pace } from "../../domain/fees/HonestDay.ts"
+import { atPaceOf, mostInHonestDay, type Pace } from "../../domain/fees/HonestDay.ts"
 import type { ReceiptGas } from "../../domain/fees/ReceiptGas.ts"
 import type { GasMarket } from "../../domain/outbox/GasPolicy.ts"
 import { overdueAfter } from "../../domain/source/Pause.ts"
@@ -91,9 +91,10 @@ export const costOf = (plan: Plan, baseFee: bigint = plan.gasPrice.baseFee): Dai
   return dailyCost(loadOf(plan), costTermsOf(plan), { ...plan.gasPrice, baseFee })
 }
 
-function* usualLimitFacts({ account, first, hasSource, terms }: Plan): Generator<Fact> {
+function* usualLimitFacts(plan: Plan): Generator<Fact> {
+  const { account, first, hasSource, terms } = plan
   if (account.dailyPayments !== undefined) return
-  const limit = mostInHonestDay({ ...terms, ...terms.price, hasSource }, first)
+  const limit = mostInHonestDay(atPaceOf({ ...terms, ...terms.price, hasSource }, loadOf(plan).blocks), first)
   yield ["l1.dailyPayments", ether(limit), "by default: no honest day costs more"]
 }
 

@@ -1,6 +1,7 @@
 import { cpSync, mkdirSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { Duration, Effect, Logger } from "effect"
+import { TestClock } from "effect/testing"
 import { expect, it } from "vitest"
 import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
@@ -52,4 +53,15 @@ it.each([
   const prices = { floor: `${rollup.price.floor} wei`, ceiling: `${8n * rollup.price.floor} wei` }
   write("terms.json", { genesis, registry, changes: [{ fromBatch: 100, ...prices, ...sizesAfter(rollup) }] })
   expect(await run(budget.derivedFrom(100))).toBeGreaterThanOrEqual(budget.daily)
+})
+
+it("the limit follows batches that have settled faster than `blockTime`", async () => {
+  const { budget, joinFile: { rollup, source } } = await open("recommended")
+  const planned = 86_400_000 / Duration.toMillis(rollup.blockTime)
+  const afterTwoDays = (settled) => {
+    const limit = Effect.andThen(TestClock.setTime(1_000 * (Number(source.start.timestamp) + 2 * 86_400)), budget.derivedFrom(settled + 1))
+    return run(Effect.provide(limit, TestClock.layer()))
+  }
+  expect(await afterTwoDays(2 * planned)).toBe(budget.daily)
+  expect(await afterTwoDays(100 * planned)).toBeGreaterThan(30n * budget.daily)
 })

@@ -1,8 +1,8 @@
 /** Random short files for a chain with real money. Each is refused with a cause, or has a bounded worst day. */
-import { Duration, Effect, Result } from "effect"
+import { Effect, Result } from "effect"
 import { expect, it } from "vitest"
 import { rulesOf } from "../../../src/domain/contracts/MarketRules.ts"
-import { mostInHonestDay } from "../../../src/domain/fees/HonestDay.ts"
+import { atPaceOf, mostInHonestDay } from "../../../src/domain/fees/HonestDay.ts"
 import { timesTraffic } from "../../../src/domain/source/Traffic.ts"
 import { draftOf } from "../../../src/laboratory/market/Draft.ts"
 import { drawsOf } from "../../../src/laboratory/market/Draws.ts"
@@ -12,7 +12,7 @@ import { priceWarnings } from "../../../src/rollup/config/Mistakes.ts"
 import { reviewSizes } from "../../../src/rollup/config/SizingReview.ts"
 import { sizesOf, wishesOf, workloadOf } from "../../../src/rollup/config/Workload.ts"
 import { refusalsOf } from "../../../src/rollup/deploy/Refusals.ts"
-import { costOf } from "../../../src/rollup/forecast/Forecast.ts"
+import { costOf, loadOf } from "../../../src/rollup/forecast/Forecast.ts"
 
 const caseOf = (seed) => {
   const draws = drawsOf(seed, "short files")
@@ -59,17 +59,17 @@ it("300 short files", () => {
     if (Result.isFailure(verdict)) expect(verdict.failure, `seed ${seed} names a field`).toMatch(/`[a-zA-Z.]+`|`maxBlocks`/)
   }
   for (const { json, seed, verdict: { success: { terms, workload } } } of accepted) {
-    const { blockGas, blockTime, parameters, price } = terms
+    const { blockGas, parameters, price } = terms
     const hasSource = workload !== undefined
     if (hasSource || json.price.ceiling === undefined) expect(price.ceiling, `seed ${seed}`).toBeLessThanOrEqual(8n * price.floor)
     expect(parameters.bonusCap, `seed ${seed}`).toBeLessThanOrEqual(price.floor * BigInt(blockGas) / 4n)
 
     // The default daily limit pays an honest day at the ceiling, the highest base fee and ten times the traffic.
-    const fits = hasSource && workload.traffic.gas[0] * Duration.toMillis(blockTime) / workload.traffic.blockTime <= blockGas
-    const busy = fits ? { ...workload, traffic: timesTraffic(workload.traffic, 10) } : undefined
+    const busy = workload && { ...workload, traffic: timesTraffic(workload.traffic, 10) }
+    const limit = mostInHonestDay(atPaceOf({ ...terms, ...price, hasSource }, loadOf({ terms, workload }).blocks))
     const dear = { ...terms, price: { floor: price.ceiling }, ...!hasSource && { blockGas: 2 * blockGas } }
     const gasPrice = { baseFee: rulesOf(parameters).refundMaxBaseFee, priorityFee: 0n }
     const { proverFees, refunds, topUps } = costOf({ terms: dear, workload: busy, gasPrice })
-    expect(proverFees + refunds + topUps, `seed ${seed}`).toBeLessThanOrEqual(mostInHonestDay({ ...terms, ...price, hasSource }))
+    expect(proverFees + refunds + topUps, `seed ${seed}`).toBeLessThanOrEqual(limit)
   }
 })
