@@ -1,151 +1,183 @@
-/** Each condition in the statements of the signing record. The database is real, and the store of batches is a stand-in. */
-import { assert, it } from "@effect/vitest"
-import { Effect, Logger, Result } from "effect"
-import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
-import { zeroAddress } from "../../../src/domain/Hash.ts"
-import { mostTaken } from "../../../src/domain/source/Offer.ts"
-import { validatorKeys } from "../../../src/laboratory/Certificates.ts"
-import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
-import { blockOf, nameOf } from "../../../src/rollup/validator/SigningRecord.ts"
-import { noTrace } from "../../../src/rollup/validator/SigningTrace.ts"
-import { SlashingProtection } from "../../../src/rollup/validator/SlashingProtection.ts"
-import { database } from "./committee.ts"
-import { batchesUpTo, checkpointOf, root } from "./model.ts"
+/** A validator whose signing record is lost, restored, or of an earlier release. */
+import { assert } from "@effect/vitest"
+import { Effect, Option } from "effect"
+import { database, refusal, test, wait } from "./committee.ts"
+import { batchesUpTo, root } from "./model.ts"
 
-const [own, other] = validatorKeys("guards", 2).map(({ publicKey }) => ({ chainId: 1n, registry: zeroAddress, publicKey }))
-const batches = batchesUpTo(6)
-const forked = batchesUpTo(6, 1)
-const at = (number, all = batches) => checkpointOf(root, all[number])
-const rival = (number) => at(number, forked)
-const storeOf = (all) => ({ at: (...numbers) => Effect.succeed(numbers.flatMap((number) => all[number] ?? [])) })
+/** Returns the alarm's code. */
+function* assertStopped(world, validator) {
+  const [{ cause, cure, message }] = yield* validator.alarms()
+  assert.include(message, "signed.db is lost or old")
+  assert.include(cure, `--confirm-record ${cause.code}`)
+  assert.deepInclude(yield* validator.offer, { checkpoints: [], trouble: message })
+  assert.include(yield* refusal(validator.sign(world.live.at(-1).id, 6)), "signs only")
+  assert.strictEqual((yield* validator.ledger.witness(6)).header.number, 6)
+  return cause.code
+}
 
-/** A record whose store of batches has no trace, unless the test gives it one. */
-const open = (sql, signatory = own, { confirmation, ...known } = {}) => {
-  const kept = { trace: noTrace, ...known }
-  const store = {
-    lastSigned: () => Effect.succeed(kept.last),
-    traceOf: () => Effect.sync(() => kept.trace),
-    putTrace: (_, trace) => Effect.sync(() => kept.trace = trace),
-    noteSigned: (_, _number, trace) => Effect.sync(() => kept.trace = trace)
+test("without its folder, it serves the ledger, and signs only after a confirmation of this loss", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  yield* world.settle(batchesUpTo(2), 2)
+  let confirmation
+  for (let loss = 0; loss < 2; loss++) {
+    validator.record = validator.batches = undefined
+    yield* validator.start({ confirmation })
+    confirmation = yield* assertStopped(world, validator)
+    yield* validator.start({ confirmation: "another" })
+    assert.strictEqual(yield* assertStopped(world, validator), confirmation)
+    for (const flags of [{ confirmation }, {}]) {
+      yield* validator.start(flags)
+      assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [4, 6]])
+    }
   }
-  return Effect.map(SlashingProtection.open({ sql, signatory, store }, confirmation), (record) => Object.assign(record, { kept }))
+})
+
+test("one confirmation is enough, even if the operator is quicker than L1's provider", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  validator.record = undefined
+  yield* validator.start({ widestRange: 0 })
+  assert.notInclude(yield* validator.codes(), "SigningRecordIncomplete")
+  yield* validator.start()
+  yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
+  assert.deepStrictEqual(yield* validator.codes(), [])
+})
+
+test("notices a folder from a backup", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  for (const number of [2, 4]) yield* world.post(number)
+  yield* validator.record`DELETE FROM signed WHERE number = 4`
+  validator.batches = undefined
+  yield* validator.start()
+  yield* assertStopped(world, validator)
+})
+
+test("notices that the record alone is lost, although L1 has no signature", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* validator.sign(root.id, 2)
+  validator.record = undefined
+  yield* validator.start()
+  yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
+  assert.isEmpty(yield* validator.codes())
+})
+
+function* backUp({ record }) {
+  const copy = yield* database
+  for (const { name, sql } of yield* record`SELECT name, sql FROM sqlite_master WHERE type = 'table'`) {
+    yield* copy.unsafe(sql)
+    for (const row of yield* record`SELECT * FROM ${record(name)}`) yield* copy`INSERT INTO ${copy(name)} ${copy.insert(row)}`
+  }
+  return copy
 }
 
-/** Each test gets a record, and another key's record in the same file. Every certificate counts as valid. */
-const test = (name, body) =>
-  it.effect(name, () =>
-    Effect.gen(function*() {
-      const sql = yield* database
-      yield* body(yield* open(sql), yield* open(sql, other), sql)
-    }).pipe(Effect.provide([Alarms.layer, Logger.layer([])]), Effect.provideService(CertificateCheck, () => Result.void)))
-
-const signs = (record, ...note) => Effect.isSuccess(record.note(...note))
-
-/** L1 has settled up to `tip`, and the view has the certificates of `certified`, all with this key's signature. */
-const audit = (record, { certified = [], generation = 0, tip = 0, ...more }) => {
-  const rollup = { generation, tip: { number: tip }, behind: root, beyond: [at(6)].map((checkpoint) => ({ checkpoint })), ...more }
-  const seen = certified.map((number) => ({ checkpoint: at(number), certificate: { signers: 3n } }))
-  return record.audit(rollup, seen, [{ epoch: 0n, publicKeys: [own.publicKey, other.publicKey] }])
-}
-
-test("a signature binds until a later generation is final", function*(record) {
-  yield* record.note(at(2), 1, 0)
-  assert.isFalse(yield* signs(record, rival(2), 2, 0))
-  assert.isFalse(yield* signs(record, rival(2), 2, 1))
-  assert.isTrue(yield* signs(record, rival(2), 2, 2))
-  assert.isFalse(yield* signs(record, at(2), 2, 2), "the new batch binds in its place")
+test("a backup that replaces a lost record does not end the alarm, and the complete record does", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* validator.sign(root.id, 2)
+  const backup = yield* backUp(validator)
+  yield* validator.sign(root.id, 4)
+  const complete = validator.record
+  const codes = new Set()
+  for (const record of [undefined, backup]) {
+    validator.record = record
+    yield* validator.start()
+    codes.add(yield* assertStopped(world, validator))
+  }
+  assert.strictEqual(codes.size, 1)
+  validator.record = complete
+  yield* validator.start()
+  assert.deepStrictEqual([yield* validator.codes(), yield* validator.offered()], [[], [2, 4, 6]])
 })
 
-test("the same batch, signed again after a revert, binds for the later generation", function*(record) {
-  yield* record.note(at(2), 0, 0)
-  yield* record.note(at(2), 1, 0)
-  assert.isFalse(yield* signs(record, rival(2), 1, 1))
+test("notices a backup that has the last signed number, and lacks a higher one", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* validator.sign(root.id, 2)
+  const backup = yield* backUp(validator)
+  yield* validator.start()
+  for (const number of [4, 2]) yield* validator.sign(root.id, number)
+  validator.record = backup
+  yield* validator.start()
+  yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
+  yield* world.post(4)
+  yield* world.settle(batchesUpTo(4), 4)
+  assert.isEmpty(yield* validator.codes())
 })
 
-test("a signature in a generation that a reorganisation has undone still binds", function*(record) {
-  yield* record.note(at(2), 1, 0)
-  yield* record.note(at(2), 0, 0)
-  assert.isFalse(yield* signs(record, rival(2), 1, 1))
+test("keeps the alarm of a lost folder when a backup replaces the record, and when the batches go", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  const backup = yield* backUp(validator)
+  yield* validator.sign(world.live[1].id, 4)
+  validator.record = validator.batches = undefined
+  for (const files of [{}, { record: backup }, { batches: undefined }]) {
+    yield* Object.assign(validator, files).start()
+    yield* assertStopped(world, validator)
+  }
 })
 
-test("a signature binds only its key, and only its number", function*(record, others) {
-  yield* others.note(at(2), 0, 0)
-  yield* record.note(at(1), 0, 0)
-  assert.isTrue(yield* signs(record, rival(2), 0, 0))
-  assert.isTrue(yield* signs(others, at(2), 0, 0))
+test("a code in the unit file does not confirm a backup from the time of its alarm", function*(world, validator) {
+  yield* world.after(5, { final: 6 })
+  yield* validator.sign(root.id, 2)
+  validator.record = undefined
+  yield* validator.start()
+  const confirmation = yield* assertStopped(world, validator)
+  const backup = yield* backUp(validator)
+  yield* validator.start({ confirmation })
+  yield* validator.sign(root.id, 4)
+  validator.record = backup
+  yield* validator.start({ confirmation })
+  assert.notStrictEqual(yield* assertStopped(world, validator), confirmation)
 })
 
-test("the bound numbers are this key's, after the head, and of a generation that is not over", function*(record, others) {
-  for (const [number, generation] of [[5, 2], [2, 1], [3, 0], [4, 1]]) yield* record.note(at(number), generation, 0)
-  yield* others.note(at(6), 1, 0)
-  assert.deepStrictEqual(yield* record.signedAfter(at(2), 1), [4, 5])
-  assert.deepStrictEqual(yield* record.takenAfter(at(2), 1, storeOf(forked)), [4, 5])
-  assert.deepStrictEqual(yield* record.takenAfter(at(2), 1, storeOf(batches)), [])
+test("asks for a confirmation of a new record if its provider has no old certificates", function*(world, validator, other) {
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  yield* world.settle(batchesUpTo(2), 2)
+  const logsFrom = (yield* world.l1.head).number + 1
+  for (let i = 0; i < 300; i++) yield* world.l1.mine
+  validator.record = validator.batches = undefined
+  for (const member of [validator, other]) {
+    yield* member.start({ logsFrom })
+    yield* wait(40)
+  }
+  yield* assertStopped(world, validator)
+  assert.deepStrictEqual(yield* other.offered(), [4, 6])
+}, { size: 2 })
+
+test("notices that both databases are lost, although it remembers what it has read of L1", function*(world, validator) {
+  let view = Option.none()
+  validator.memory = {
+    recall: () => Effect.succeed(view),
+    remember: (_, text) => Effect.sync(() => view = Option.some(text))
+  }
+  yield* world.after(5, { final: 6 })
+  yield* world.post(2)
+  yield* world.settle(batchesUpTo(2), 2)
+  for (let i = 0; i < 300; i++) yield* world.l1.mine
+  yield* validator.start()
+  assert.isTrue(Option.isSome(view))
+  validator.record = validator.batches = undefined
+  yield* validator.start()
+  assert.deepStrictEqual(yield* validator.codes(), ["SigningRecordIncomplete"])
+  yield* validator.start({ confirmation: yield* assertStopped(world, validator) })
+  assert.deepStrictEqual(yield* validator.offered(), [4, 6])
 })
 
-test("of very many bound numbers, the lowest are told", function*(record, _, sql) {
-  const rows = Array.from({ length: mostTaken + 1 }, (_, i) => ({ signatory: nameOf(own), number: i + 1, block: "x", generation: 0 }))
-  yield* sql`INSERT INTO signed ${sql.insert(rows)}`
-  const lowest = rows.slice(0, mostTaken).map(({ number }) => number)
-  assert.deepStrictEqual(yield* record.signedAfter(root, 0), lowest)
-  let asked
-  yield* record.takenAfter(root, 0, { at: (...numbers) => Effect.sync(() => (asked = numbers, [])) })
-  assert.deepStrictEqual(asked, lowest)
-})
+test("needs no confirmation to start late, or without its batches", function*(world, first, ...others) {
+  yield* world.after(5, { final: 4 })
+  yield* world.post(2, others)
+  first.record = first.batches = others[0].batches = undefined
+  for (const member of [first, others[0]]) {
+    yield* member.start()
+    assert.deepStrictEqual([yield* member.codes(), yield* member.offered()], [[], [4]])
+  }
+}, { size: 4 })
 
-test("a key is bound to a batch by its own signature of that very batch, until that generation is over", function*(record, others, sql) {
-  yield* record.note(at(2), 1, 0)
-  yield* others.note(at(3), 1, 0)
-  yield* sql`INSERT INTO signed VALUES (${nameOf(own)}, 5, ${blockOf(at(4))}, 1)`
-  const asked = [[batches[2], 1], [batches[2], 2], [forked[2], 1], [batches[3], 1], [batches[4], 1]]
-  const answers = yield* Effect.forEach(asked, ([batch, final]) => record.isBoundTo(root, batch, final))
-  assert.deepStrictEqual(answers, [true, false, false, false, false])
-})
-
-test("an audit dates only this key's unsettled rows that have no generation", function*(record, _, sql) {
-  const rows = [[own, 1, null], [own, 2, null], [own, 3, 1], [other, 4, null]]
-  for (const [by, number, generation] of rows) yield* sql`INSERT INTO signed VALUES (${nameOf(by)}, ${number}, 'x', ${generation})`
-  yield* audit(record, { tip: 1, generation: 7 })
-  const dated = yield* sql`SELECT generation FROM signed ORDER BY number`
-  assert.deepStrictEqual(dated.map(({ generation }) => generation), [null, 7, 1, null])
-})
-
-test("an audit looks at the certificates after this key's highest signature, and adds those that the record lacks", function*(record, others) {
-  for (const number of [1, 3]) yield* record.note(at(number), 0, 0)
-  yield* others.note(at(5), 0, 0)
-  yield* audit(record, { tip: 6, certified: [2] })
-  assert.isTrue(record.isComplete)
-  yield* audit(record, { tip: 6, certified: [2, 5] })
-  assert.isFalse(record.isComplete)
-  assert.isFalse(yield* signs(record, rival(5), 0, 0))
-})
-
-test("an empty record is suspect if the view lacks the history, whatever other keys have in the file", function*(record, others) {
-  yield* audit(others, {})
-  yield* others.note(at(1), 0, 0)
-  yield* audit(record, { snapshotAt: 1 })
-  assert.isFalse(record.isComplete)
-})
-
-test("an empty record that has seen the whole history once stays trusted, also after a restart", function*(record, _, sql) {
-  yield* audit(record, {})
-  const restarted = yield* open(sql)
-  yield* audit(restarted, { snapshotAt: 1 })
-  assert.isTrue(restarted.isComplete)
-})
-
-test("a record must have as many of this key's signatures as the store of batches has counted", function*(record, others, sql) {
-  for (const number of [1, 2, 3]) yield* others.note(at(number), 0, 0)
-  for (const number of [1, 2]) yield* record.note(at(number), 0, 0)
-  assert.deepStrictEqual([record.kept.trace, others.kept.trace], [{ signatures: 2 }, { signatures: 3 }])
-  assert.isTrue((yield* open(sql, own, { trace: { signatures: 2 }, last: 2 })).isComplete)
-  assert.isFalse((yield* open(sql, own, { trace: { signatures: 3 } })).isComplete)
-})
-
-test("a gap is this key's alone, outlasts the store of batches, and ends only with its code", function*(_, others, sql) {
-  yield* others.note(at(2), 0, 0)
-  const { gap } = (yield* open(sql, own, { last: 2 })).kept.trace
-  assert.isTrue((yield* open(sql, other)).isComplete)
-  assert.isFalse((yield* open(sql, own, { confirmation: "another" })).isComplete)
-  assert.isTrue((yield* open(sql, own, { confirmation: gap.code })).isComplete)
+test("is bound by signatures that an earlier release has stored without their generation", function*(world, validator) {
+  yield* world.after(5, { final: 4 })
+  yield* validator.sign(root.id, 4)
+  yield* validator.record`ALTER TABLE signed DROP COLUMN generation`
+  yield* validator.start()
+  yield* world.after(40, { fork: 3 })
+  assert.deepStrictEqual([(yield* validator.offer).taken, yield* validator.offered()], [[4], [2]])
 })
