@@ -146,6 +146,20 @@ describe("a provider that invents", () => {
     assert.isFalse(published.some(({ isPetitioned }) => isPetitioned))
     assert.deepStrictEqual(yield* named, ["provider-1"])
   })
+
+  test("the last event before a stop does not make the next start skip the events in between", function*() {
+    const file = {}
+    yield* Effect.scoped(Effect.andThen(startView([[]], file), mine(140)))
+    // The stored state rests on a block that has no event, as if the provider had invented one there.
+    const stored = JSON.parse(file.text)
+    const { events, hash, number } = (yield* (yield* ModelChain).blocks)[stored.upTo]
+    assert.isEmpty(events)
+    file.text = JSON.stringify({ ...stored, anchor: { number, hash } })
+    yield* Effect.andThen((yield* Knobs).settleForeign(4), mine(140))
+    const { assertTrue, published } = yield* startView([[]], file)
+    yield* mine(3)
+    assert.deepStrictEqual([yield* assertTrue, published.at(-1).snapshotAt], [0, undefined])
+  })
 })
 
 const changing = (change) => (value, { method }) => method === "eth_getLogs" ? value.map(change) : value
