@@ -265,6 +265,8 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     for (const blocks of [[1, 900], [1_800]]) {
       const poster = yield* rig.start({ ...yield* readDeployedRollup(at("limited.json")), waiting: rig.supply(blocks) })
       yield* until("it has registered", async () => await rig.chain.mine({ blocks: 1 }).then(rig.head) === blocks.at(-1))
+      // The payment is another transaction, which may miss that block.
+      yield* until("it has paid", async () => await rig.chain.mine({ blocks: 1 }).then(rig.paidBlocks) > 0)
       yield* Fiber.interrupt(poster)
       assert.strictEqual((yield* held) - before, 3n * fee)
     }
