@@ -62,7 +62,12 @@ export const blocksTheTip = (
 /** Nodes that wait for their patience need some minutes more for the update itself. */
 const updateTime = 10 * 60_000
 
-/** How long a checkpoint may wait before that is worth a warning, however many small updates come meanwhile. */
-export const lateAfter = ({ parameters, patience }: Pick<SettlingPolicy, "parameters" | "patience">): number => {
-  return Math.max(1_000 * parameters.targetLag, patience + updateTime)
-}
+/**
+ * How long a checkpoint may wait before that is worth a warning, however many small updates come meanwhile.
+ *
+ * @param proofTime what the proof system states for one proof of each kind
+ */
+export const lateAfter = (
+  { parameters, patience }: Pick<SettlingPolicy, "parameters" | "patience">,
+  proofTime: number
+): number => Math.max(1_000 * parameters.targetLag, proofTime + patience + updateTime)

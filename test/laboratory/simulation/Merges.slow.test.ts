@@ -240,6 +240,10 @@ describe("proofs that take as long as a zkVM's", () => {
 
   virtual(
     "without them, the idle node takes the claim over, both raise an alarm, and the first block is settled alone",
-    () => Effect.map(settle({}), ({ alarms, begun, settled }) => assert.deepStrictEqual([begun, alarms, settled], [[1, 1, 2], ["SettlingStalled"], 1]))
+    () =>
+      Effect.map(
+        settle({}),
+        ({ alarms, begun, settled }) => assert.deepStrictEqual([begun, alarms, settled], [[1, 1, 2], ["SettlingLate", "SettlingStalled"], 1])
+      )
   )
 })

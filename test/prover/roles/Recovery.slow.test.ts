@@ -36,7 +36,11 @@ const lasts = Effect.fnUntraced(function*(node, minutes, alarm, upTo = 0) {
 
 const recovers = Effect.fnUntraced(function*(node, minutes = promised) {
   yield* settles(6, minutes)
-  for (let seconds = 0; seconds < 120 && (yield* node.alarms) !== ""; seconds += 5) yield* pass(5)
+  // The last blocks wait for the node's patience. After a long fault, they are late.
+  const endsWithin = (alarms) => /^SettlingLate:[^\n]*$/.test(alarms) ? 60 * promised : 120
+  for (let seconds = 0, alarms; (alarms = yield* node.alarms) !== "" && seconds < endsWithin(alarms); seconds += 5) {
+    yield* pass(5)
+  }
   assert.strictEqual(yield* node.alarms, "")
 })
 
