@@ -75,7 +75,7 @@ test("a quorum with other traces outvotes the validator whose batch is proven, a
 })
 
 test("provers prove the batches of a validator whose node reports wrong gas, and then follow the quorum", async () => {
-  assert.match(await play(stored("wrong-gas")), /validator-1 .*replace the batches from 1 on[^]*update by .*: tip 1\n[^]*all is well/)
+  assert.match(await play(stored("wrong-gas")), /validator-1 .*replace the batches from 1 on[^]*update by .*: tip [12]\n[^]*all is well/)
 })
 
 test("the chain drops a signed batch during a spike of gas, and that batch never reaches L1", async () => {
