@@ -204,12 +204,14 @@ class Manager {
     return (this.#limits.confirmations ?? 1) - 1
   }
 
-  #read<E, R>(goal: Goal<E, R>, at?: number) {
+  /** @param isFirst whether nothing was offered yet. A goal's refusal then counts at once, but a provider may lag. */
+  #read<E, R>(goal: Goal<E, R>, at?: number, isFirst = false) {
     return Effect.gen({ self: this }, function*() {
       const block = at ?? (yield* named(goal.step, this.#account.blockNumber))
       // Read first, so that it cannot be of a fork that has replaced the state below.
       const hash = this.#depth > 0 ? (yield* named(goal.step, this.#account.block(block))).hash : undefined
-      const nonce = yield* named(goal.step, this.#account.nonceAt(block))
+      const counting = named(goal.step, this.#account.nonceAt(block))
+      const nonce = yield* isFirst ? retry(counting, rereading) : counting
       return { block, hash, nonce, missing: yield* goal.missing(BigInt(block), nonce) }
     })
   }
@@ -226,7 +228,7 @@ class Manager {
       let rereads = 0
       let reverts = 0
       while (true) {
-        const reading = yield* offered.size === 0 ? this.#read(goal) : retry(this.#read(goal), rereading)
+        const reading = yield* offered.size === 0 ? this.#read(goal, undefined, true) : retry(this.#read(goal), rereading)
         const { block, missing, nonce } = reading
         if (missing === undefined) return reading
         const { nonce: planned, step = goal.step, ...transaction } = missing
