@@ -22,7 +22,7 @@ const flat = ({ amount, at, block, kind }: Credited) => {
 }
 
 /** Only the first line of a transaction has its gas cost, so that the column can be added up. */
-const csvLines = (credits: ReadonlyArray<Credited>, gasOf: GasOf): ReadonlyArray<CsvLine> =>
+export const csvLines = (credits: ReadonlyArray<Credited>, gasOf: GasOf): ReadonlyArray<CsvLine> =>
   credits.map((credit, index) => {
     const { transaction } = credit.at
     return { ...flat(credit), gasCost: credits[index - 1]?.at.transaction === transaction ? 0n : gasOf(transaction) }

@@ -9,8 +9,8 @@ const withResult = `authorise, balance, check deployment, check ledger, check pr
   config show, configure, crs fetch, decide, deploy, doctor, init, jobs forget, jobs list, jobs replay, jobs retry, jobs show,
   keys beacon, keys build, keys check, keys contribute, keys finish, keys start, keys verify, leave, locate, price,
   propose governor, propose hand-over, propose revert, propose switch-off, propose upgrade, propose wind-down,
-  prover-gas calibrate, quote, register, review, rewards, simulate, terms change, terms show, updates explain,
-  validator approve, validator certify, validator create, withdraw`.split(/,\s+/)
+  prover-gas calibrate, quote, register, review, rewards, simulate, statement, terms change, terms show,
+  updates explain, validator approve, validator certify, validator create, withdraw`.split(/,\s+/)
 
 const isDaemon = (line, isTerminal = true) => runsUntilStopped(fromNoun(line.split(" ")), isTerminal)
 

@@ -1,10 +1,11 @@
 // @module-tag realtime
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
-import { numberToHex, parseEther } from "viem"
+import { numberToHex, parseEther, toFunctionSelector } from "viem"
 import { toAddress } from "../../../../src/domain/Hash.ts"
 import { Deployment } from "../../../../src/chains/l1/contracts/Deployment.ts"
 import { leaveRegistry, registerProver, withdrawBond } from "../../../../src/chains/l1/account/Registration.ts"
+import { startHostileProvider } from "../../../e2e/attacks/hostileProvider.ts"
 import { account, live } from "../../../rollup/deploying.ts"
 
 const trap = toAddress(`0x${"7a".repeat(20)}`)
@@ -13,7 +14,7 @@ const trap = toAddress(`0x${"7a".repeat(20)}`)
 const trapCode = (bond: bigint) => `0x3660051167${numberToHex(bond, { size: 8 }).slice(2)}025f5260205ff3` as const
 
 describe("a prover's bond", () => {
-  live("is paid once at most, and not above the prover's limit, also to a hostile contract", ({ chain, deploy, url }) =>
+  live("is not paid to a hostile contract", ({ chain, deploy, url }) =>
     Effect.gen(function*() {
       const deployment = new Deployment({ ...(yield* deploy)!, provers: trap })
       yield* Effect.promise(() => chain.setBalance({ address: account.address, value: parseEther("5") }))
@@ -23,10 +24,25 @@ describe("a prover's bond", () => {
           Effect.map(Effect.flip(registerProver({ account, deployment, url })), ({ message }) => message)
         )
       const lost = Effect.promise(() => chain.getBalance({ address: trap }))
-      assert.match(yield* register("1"), /L1 does not show the transaction, which paid 1 ETH/)
-      assert.strictEqual(yield* lost, parseEther("1"))
-      assert.match(yield* register("1.5"), /a bond of 1\.5 ETH, and the limit is 1 ETH/)
-      assert.strictEqual(yield* lost, parseEther("1"))
+      assert.match(yield* register("1"), /These contracts could keep a bond, so nothing was sent/)
+      assert.strictEqual(yield* lost, 0n)
+    }))
+
+  live("is paid once at most, also if the provider never shows it", ({ chain, deploy, url }) =>
+    Effect.gen(function*() {
+      const deployment = (yield* deploy)!
+      const provider = yield* startHostileProvider(url)
+      const isRegistered = toFunctionSelector("isRegistered(address)")
+      provider.lie("eth_call", ([{ data }], ask) => data.startsWith(isRegistered) ? numberToHex(0, { size: 32 }) : ask())
+      const { message } = yield* Effect.flip(registerProver({ account, deployment, url: provider.url }))
+      assert.match(message, /L1 does not show the transaction, which paid 0\.5 ETH/)
+      assert.strictEqual(yield* Effect.promise(() => chain.getBalance({ address: deployment.provers })), parseEther("0.5"))
+    }))
+
+  live("is not paid above the prover's limit", ({ deploy, url }) =>
+    Effect.gen(function*() {
+      const { message } = yield* Effect.flip(registerProver({ account, deployment: (yield* deploy)!, url }, parseEther("0.4")))
+      assert.match(message, /a bond of 0\.5 ETH, and the limit is 0\.4 ETH/)
     }))
 
   live("ST-6: comes back once, a day after the prover has left", ({ chain, deploy, url, wallet }) =>
