@@ -79,7 +79,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A checkpoint has waited for longer than `targetLag`, 30 minutes by default, and for ten minutes beyond `settling.patience`. Small updates do not end this alarm."
+          summary: "A checkpoint has waited for longer than `targetLag`, 30 minutes by default, and for ten minutes beyond `settling.patience` and the stated time of its proofs. Small updates do not end this alarm."
           description: "Do what the alarm says. It names what the node waits for."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumJobQuarantined
@@ -488,7 +488,7 @@ groups:
           severity: warning
         annotations:
           summary: "L1 reverted several transactions of a kind in a row. The node backs off from that kind. The alarm is blocking if those are the transactions that settle blocks."
-          description: "Look up the transaction on L1. If it ran out of gas, put another provider first in l1.url. Otherwise check that the node's version and configuration are the rollup's. Then run `lignum jobs retry --all` to end a prover's back-off."
+          description: "Look up the transaction on L1. If it ran out of gas, put another provider first in l1.url. If another prover has made the same call just before, the node has only lost a race. Otherwise check that the node's version and configuration are the rollup's. Then run `lignum jobs retry --all` to end a prover's back-off."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumRepeatedReverts
         expr: "lignum_condition{code=\"RepeatedReverts\",severity=\"blocking\"} == 1"
@@ -496,7 +496,7 @@ groups:
           severity: blocking
         annotations:
           summary: "L1 reverted several transactions of a kind in a row. The node backs off from that kind. The alarm is blocking if those are the transactions that settle blocks."
-          description: "Look up the transaction on L1. If it ran out of gas, put another provider first in l1.url. Otherwise check that the node's version and configuration are the rollup's. Then run `lignum jobs retry --all` to end a prover's back-off."
+          description: "Look up the transaction on L1. If it ran out of gas, put another provider first in l1.url. If another prover has made the same call just before, the node has only lost a race. Otherwise check that the node's version and configuration are the rollup's. Then run `lignum jobs retry --all` to end a prover's back-off."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumForeignTransaction
         expr: "lignum_condition{code=\"ForeignTransaction\"} == 1"

@@ -56,6 +56,7 @@ export const sendingConditions = {
     message: (facts) => explainHold({ _tag: "RepeatedReverts", ...facts }),
     cure: () =>
       "Look up the transaction on L1. If it ran out of gas, put another provider first in l1.url. " +
+      "If another prover has made the same call just before, the node has only lost a race. " +
       "Otherwise check that the node's version and configuration are the rollup's. " +
       "Then run `lignum jobs retry --all` to end a prover's back-off."
   }),
