@@ -7,6 +7,7 @@ import { costShock } from "./busy/costShock.ts"
 import { days, nodes, overload } from "./busy/keepUp.ts"
 import { absent, spike } from "./busy/races.ts"
 import { distantNode, downloads, largeWitnesses } from "./busy/validators.ts"
+import { year } from "./busy/year.ts"
 import { BadInput, type Bar, type Bench, type BenchOptions, type Measurements } from "./Report.ts"
 
 const acts: Readonly<Record<string, Act>> = {
@@ -22,7 +23,8 @@ const acts: Readonly<Record<string, Act>> = {
   distantNode,
   largeWitnesses,
   downloads,
-  costShock
+  costShock,
+  year
 }
 
 const names = Object.keys(acts)

@@ -35,6 +35,8 @@ export class Committee {
   readonly downloads: Array<Download> = []
   /** Of the proxies. */
   readonly urls: Array<string> = []
+  l1 = ""
+  readonly #ports: Array<number> = []
   readonly #proxies: Array<Server> = []
   readonly #blocksPerBatch: number
 
@@ -66,9 +68,15 @@ export class Committee {
     return this.programs.at(`data${validator}/witnesses/${batch}`)
   }
 
-  /** What the first validator has used so far, in all its threads. */
-  usage(): { readonly cpuMillis: number; readonly peakMiB: number } {
-    const read = (name: string): string => readFileSync(`/proc/${this.programs.pidOf("validator0")}/${name}`, "utf8")
+  startValidator(i: number): void {
+    const own = `--key-file ${i}.key --data data${i} --port ${this.#ports[i]}`
+    const shared = `--join join.json --source ${this.node.url} --l1 ${this.l1}`
+    this.programs.start(`validator${i}`, lignum(`validator run ${own} ${shared}`))
+  }
+
+  /** What a program has used so far, in all its threads. */
+  usage(program = "validator0"): { readonly cpuMillis: number; readonly peakMiB: number } {
+    const read = (name: string): string => readFileSync(`/proc/${this.programs.pidOf(program)}/${name}`, "utf8")
     const [user, system] = read("stat").split(") ")[1]!.split(" ").slice(11)
     const peakMiB = Number(/VmHWM:\s*(\d+)/.exec(read("status"))![1]) / 1_024
     return { cpuMillis: 10 * (Number(user) + Number(system)), peakMiB }
@@ -78,6 +86,8 @@ export class Committee {
     const { node, programs } = this
     const [l1Port, ...ports] = await Effect.runPromise(freePorts(1 + 2 * size))
     const l1 = `http://127.0.0.1:${l1Port}`
+    this.l1 = l1
+    this.#ports.push(...ports)
     programs.start("l1", [Effect.runSync(findBinary("anvil", "LIGNUM_ANVIL")), "--port", l1Port!, "--silent"])
     for (const [i, name] of ["l1.key", "prover.key"].entries()) {
       programs.write(name, toHex(accountOf(i).getHdKey().privateKey!))
@@ -107,10 +117,7 @@ export class Committee {
     })
     await Promise.all([node.listen(), until("L1", () => clientOf(l1).getChainId())])
     await programs.run(lignum(`deploy --source ${node.url}`))
-    for (let i = 0; i < size; i++) {
-      const flags = `--key-file ${i}.key --data data${i} --port ${ports[i]} --source ${node.url} --l1 ${l1}`
-      programs.start(`validator${i}`, lignum(`validator run --join join.json ${flags}`))
-    }
+    for (let i = 0; i < size; i++) this.startValidator(i)
     for (const url of this.urls) await until("a validator", async () => (await fetch(`${url}/offer`)).ok)
   }
 

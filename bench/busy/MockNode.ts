@@ -21,6 +21,8 @@ export interface ChainShape {
   readonly witnessBytes: number
   /** In milliseconds. A new connection takes one more, for TCP's handshake. */
   readonly roundTrip: number
+  /** The milliseconds by which the chain is older than usual, in whole minutes. */
+  readonly age?: number
 }
 
 const digits = (seed: string, length = 64): string => {
@@ -91,7 +93,7 @@ export class MockNode {
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const { method, params: [which = ""] } = await json(request) as { method: string; params: ReadonlyArray<string> }
-    const { gas, period, roundTrip } = this.#shape
+    const { age = 0, gas, period, roundTrip } = this.#shape
     const trips = this.connections.has(request.socket) ? 1 : 2
     this.connections.add(request.socket)
     this.requests++
@@ -111,7 +113,7 @@ export class MockNode {
       parentHash: hashAt(height - 1),
       stateRoot: `0x${digits(`state ${height}`)}`,
       gasUsed: toHex(gas),
-      timestamp: toHex(Math.floor((this.#start + height * period) / 1_000))
+      timestamp: toHex(Math.floor((this.#start - age + height * period) / 1_000))
     }))
   }
 }
