@@ -3,7 +3,7 @@
  */
 import { Effect, Option, Schema } from "effect"
 import { Flag } from "effect/cli"
-import { findPeriod, type Period } from "../../chains/l1/books/Period.ts"
+import { findPeriod, type Period, reachingDay } from "../../chains/l1/books/Period.ts"
 import { withL1Client } from "../../chains/l1/L1Client.ts"
 import { openHistory } from "../../chains/l1/logs/Commands.ts"
 import { dateOf, DateText, usualDays } from "../../domain/Days.ts"
@@ -34,8 +34,8 @@ interface Given extends Configuration {
 
 export const openBooks = Effect.fnUntraced(function*({ days, from, to, ...given }: Given) {
   const { contracts, node, payer, prover } = yield* watched(given)
-  const history = yield* withL1Client(openHistory(contracts.deployment), contracts)
   const asked = { from: Option.getOrUndefined(from), to: Option.getOrUndefined(to), days: Option.getOrUndefined(days) }
+  const history = yield* withL1Client(reachingDay(openHistory(contracts.deployment), asked.to), contracts)
   return { history, node, owner: { payer, prover }, period: yield* findPeriod(history, asked) }
 })
 

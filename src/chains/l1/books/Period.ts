@@ -1,9 +1,10 @@
 /**
  * The L1 blocks of some whole days.
  */
-import { Effect, Result, Schema } from "effect"
+import { Clock, Duration, Effect, Result, Schema } from "effect"
 import { chooseDays, dateOf, dayOf, type Days, type DaysAsked, startOf } from "../../../domain/Days.ts"
 import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
+import { retry } from "../../../platform/telemetry/Retry.ts"
 import { firstBlockSince, type History, LogsMissing, logsMissing } from "../logs/Commands.ts"
 
 export class DaysRefused extends Schema.TaggedError<DaysRefused>()("DaysRefused", { reason: Schema.String }) {
@@ -11,6 +12,40 @@ export class DaysRefused extends Schema.TaggedError<DaysRefused>()("DaysRefused"
     return this.reason
   }
 }
+
+/** The last day is over by this machine's clock, but the providers show only a part of it. */
+export class DayUnfinished extends Schema.TaggedError<DayUnfinished>()("DayUnfinished", {
+  day: Schema.String,
+  /** The time of their newest block, in milliseconds. */
+  newest: Schema.Int,
+  /** Whether that block is so young that the next one is about to come. */
+  mayPass: Schema.Boolean
+}) {
+  override get message(): string {
+    return `cannot read the books up to the end of ${this.day}, because the L1 provider's newest block is of ` +
+      `${new Date(this.newest).toISOString()}. Run this again when it has caught up, or name another provider with --l1`
+  }
+}
+
+/** A sound provider has a new block within this time. */
+const longestSilence = Duration.toMillis("2 minutes")
+
+/** Opens a history that has all of the last day, if that day is over. Right after midnight, it waits for L1. */
+export const reachingDay = <E, R>(open: Effect.Effect<History, E, R>, day: string | undefined) =>
+  Effect.gen(function*() {
+    const history = yield* open
+    if (day === undefined) return history
+    const now = yield* Clock.currentTimeMillis
+    const { timestamp } = history.latest
+    const isOverAt = (seconds: bigint): boolean => day < dateOf(dayOf(seconds))
+    if (isOverAt(timestamp) || !isOverAt(BigInt(Math.floor(now / 1_000)))) return history
+    const newest = 1_000 * Number(timestamp)
+    return yield* new DayUnfinished({ day, newest, mayPass: now - newest < longestSilence })
+  }).pipe(retry({
+    what: "read the day's last L1 block",
+    pause: "4 seconds",
+    while: (error) => error instanceof DayUnfinished && error.mayPass
+  }))
 
 /** It has no block if `from` is greater than `to`. */
 export interface Period extends Days, BlockRange {}
