@@ -164,6 +164,9 @@ layer(Layer.merge(NodeServices.layer, quietly), { excludeTestServices: true })("
       assert.isTrue(ofL1[3].isProven)
       assert.deepStrictEqual(textsOf(ofNobody), ["new Settlement 4", "final Settlement 4"])
       assert.match((yield* Effect.flip(without({ account: "me" }))).message, /`account` must be an L1 address/)
+      const elsewhere = join(folder, "elsewhere.json")
+      writeFileSync(elsewhere, JSON.stringify({ ...JSON.parse(readFileSync(join(folder, "join.json"), "utf8")), chainId: 1 }))
+      assert.match((yield* Effect.flip(without({ join: elsewhere }))).message, /serves chain 31337, but the rollup is on chain 1:/)
     }).pipe(Effect.scoped, Effect.provideService(L1PollInterval, "200 millis")))
 
   for (const answer of prunedAnswers) {
