@@ -52,13 +52,15 @@ export const watchProfit = Effect.fnUntraced(function*(
     const totals = totalsOf(yield* view.present)
     yield* show(yield* store.countCredits(totals))
     const now = yield* uptime
+    const untilNextLook = looked.at + Duration.toMillis(longestPause) - now
     // Providers count requests. A payout may be that of a command, whose gas should show at once.
-    if (totals.claimed === looked.claimed && now - looked.at < Duration.toMillis(longestPause)) return
+    if (totals.claimed === looked.claimed && untilNextLook > 0) return Duration.millis(untilNextLook)
     looked = { at: now, claimed: totals.claimed }
     yield* Effect.ignore(countCommands)
     yield* show(yield* store.countCredits(totals))
+    return longestPause
   })
   const wakeup = new Wakeup()
-  const loops = [wakeup.follow(credits), wakeup.follow(payments), wakeup.loop(Effect.as(count, longestPause))]
+  const loops = [wakeup.follow(credits), wakeup.follow(payments), wakeup.loop(count)]
   yield* Effect.all(loops, { concurrency: "unbounded" })
 })
