@@ -19,10 +19,13 @@ export const writeRows = (rows: ReadonlyArray<ReadonlyArray<Cell>>): Effect.Effe
   return write(rows.map((cells) => `${cells.join(",")}\n`).join(""))
 }
 
+/** Most cells of a statement are zero, and a year has millions of lines. */
+const zero: ReadonlyArray<Cell> = ["0", "0"]
+
 /** Spreadsheets keep only 15 digits of a number, so each amount stands in wei and in ether. */
 export const amountCells = (wei: bigint | null | undefined): ReadonlyArray<Cell> => {
   if (wei === null || wei === undefined) return ["", ""]
-  return [wei, wei < 0n ? `-${inUnit(-wei, "ETH")}` : inUnit(wei, "ETH")]
+  return wei === 0n ? zero : [`${wei}`, inUnit(wei, "ETH")]
 }
 
 export const csvColumns = "time,l1Block,transaction,block,kind,amount,unit,amountEth,gasCostWei,gasCostEth".split(",")
