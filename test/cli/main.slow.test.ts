@@ -31,7 +31,7 @@ describe("lignum on another machine", () => {
   })
 
   it("restarts with the Node that came with it", () => {
-    const { status, stderr, stdout } = pretending({ versions }, "--version")
+    const { status, stderr, stdout } = pretending({ versions, execPath: "/usr/bin/node" }, "--version")
     assert.deepStrictEqual([status, stderr], [0, ""])
     assert.match(stdout, /^lignum v\d+\.\d+\.\d+/)
   })

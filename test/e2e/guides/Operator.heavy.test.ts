@@ -112,9 +112,9 @@ live("by docs/prover/hosts.md, hosts join, and join a restored database, too", f
   const { hostname, password, port, username } = new URL(database)
   const restored = Object.assign(new URL(database), { pathname: "/name" }).href
   const guide = aboutPostgres
-    .replace("lignum.dump postgres://user:password@host/name", `lignum.dump ${database}`)
+    .replace("lignum.dump postgres://user@host/name", `lignum.dump ${database}`)
     .replace("--host=host --username=user", `--host=${hostname} --username=${username}`)
-    .replace("--dbname=postgres://user:password@host/name", `--dbname=${restored}`)
+    .replace("--dbname=postgres://user@host/name", `--dbname=${restored}`)
   const { commands: [dump, restore], run } = yield* guideShell(guide, folder)
   const variables = `export PATH="${postgresPrograms()}:$PATH" PGPORT=${port} PGPASSWORD=${password}\n`
 
