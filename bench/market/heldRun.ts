@@ -1,7 +1,7 @@
 /**
  * Whether whole nodes settle a run that its leader and its deputy hold back, before price flags count.
  */
-import { Clock, Duration, Effect } from "effect"
+import { Clock, Duration, Effect, Struct } from "effect"
 import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { idleClock } from "../../src/domain/contracts/Turns.ts"
 import { timesTraffic } from "../../src/domain/source/Traffic.ts"
@@ -53,7 +53,9 @@ export const heldRun = Effect.fnUntraced(function*(
 /** A rollup that was deployed with the default `signalIdle`, after the upgrade that `docs/rollup/terms.md` advises. */
 export const upgraded = (usual: Setting): Setting => {
   const { terms, ...rest } = configured(usual, true, { encodeTime: 60_000 }, { ...likeBase, hasShortRuns: true })
-  const market = { ...terms.market!, signalIdle: Duration.minutes(28), leadTime: Duration.minutes(17) }
+  // Such a rollup lets provers lead at any pace.
+  const deployed = Struct.omit(terms.market!, ["leaderProofTime"])
+  const market = { ...deployed, signalIdle: Duration.minutes(28), leadTime: Duration.minutes(17) }
   return { ...rest, terms: { ...terms, market } }
 }
 
