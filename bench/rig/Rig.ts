@@ -104,6 +104,8 @@ const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, { cha
       genesis: { stateRoot: toHex32(0n) },
       validators: [{ publicKey: rigValidator.publicKey, possession: provePossession(rigValidator) }],
       proofSystems: [{ keys }],
+      // With led runs, the default is a week of fees for half-full blocks, which no prover of a rig can pay.
+      parameters: { bond: "1 ETH" },
       blockGas: 60_000_000,
       blockTime: "12 seconds",
       checkpointInterval: 8,
