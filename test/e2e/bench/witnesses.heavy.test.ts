@@ -14,7 +14,7 @@ import { storeWitnesses } from "../../../bench/witnesses/Storing.ts"
 const shape = { period: 2_000, gas: 120e6, witnessBytes: 50_000, roundTrip: 0 }
 
 it("a validator stores a large witness with the right bytes, and signs meanwhile", async () => {
-  const { bars } = await bench.measure({ seed: 1, runs: 1, flags: { only: "large", megabytes: "100" }, progress: () => {} })
+  const { bars } = await bench.measure({ seed: 1, runs: 1, flags: { megabytes: "100" }, progress: () => {} })
   // Times depend on the machine's load.
   const counts = bars.filter(({ unit }) => unit !== "s")
   expect(counts).toHaveLength(4)

@@ -34,10 +34,11 @@ const proofSystem = Layer.effect(
 )
 
 const text = { type: "string" } as const
-const { config, data, join, name } = parseArgs({ strict: false, options: { config: text, data: text, join: text, name: text } }).values
+const options = { config: text, data: text, "database-file": text, name: text }
+const { config, data, "database-file": database, name } = parseArgs({ strict: false, options }).values
 
 process.stdin.resume().once("close", () => process.exit())
 const running = typeof config === "string"
   ? Prover.runNode(config, { proofSystem })
-  : Prover.runHost({ database: String(join), name: String(name), data: String(data) }, { proofSystem })
+  : Prover.runHost({ database: String(database), name: String(name), data: String(data) }, { proofSystem })
 Prover.runMain(withLog("Info", (line) => console.log(JSON.stringify(line)))(running))
