@@ -56,6 +56,9 @@ it.live("a batch settles, and `doctor` passes", () =>
         "team.example:9000": `127.0.0.1:${peerPort}`,
         "0.0.0.0:9000": `127.0.0.1:${peerPort}`,
         "--host 0.0.0.0": `--port ${ledgerPort}`,
+        "1 million gas": "21000 gas",
+        // The wallet has never sent a transaction, and no one can type yes here.
+        "lignum deploy": "lignum deploy --yes",
         "lignum node": `lignum node --api-port ${apiPort}`
       }
       const placeholders = new RegExp(Object.keys(values).map(RegExp.escape).join("|"), "g")

@@ -1,4 +1,4 @@
-/** Follows the page "Deploy to a testnet". Only its placeholders, its ports and the addresses to listen on change. */
+/** Follows the page "Deploy to a testnet". Only its placeholders, ports, addresses and one typed yes change. */
 import { assert } from "@effect/vitest"
 import { Deferred, Effect, Fiber } from "effect"
 import { copyFileSync, readFileSync } from "node:fs"
@@ -44,6 +44,8 @@ export const followPage = Effect.fnUntraced(function*(page: string, folder: stri
       "team.example:9000": `127.0.0.1:${peerPort}`,
       "0.0.0.0:9000": `127.0.0.1:${peerPort}`,
       "--host 0.0.0.0": `--port ${ledgerPort}`,
+      // The wallet has never sent a transaction, and no one can type yes here.
+      "lignum deploy": "lignum deploy --yes",
       "lignum node": `lignum node --api-port 0 ${nodeFlags}`
     }
     const amend = (command: string): string => {
