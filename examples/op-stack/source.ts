@@ -50,7 +50,9 @@ const answer = async (chain: OpChain, witnesses: Witnesses | undefined, usageOf:
       const { hash, head, height } = await chain.heights()
       // `lignum deploy` starts the rollup there, and op-evm reads the chain's settings from a block's first transaction.
       if (witnesses && height === 0) throw new Error("only the genesis is final, and op-evm must start after it. Wait for block 1")
-      return { height, hash, head, parts: witnesses !== undefined, usage: true, tracers: true, gasLimit: await chain.gasLimit(height) }
+      const gasLimit = await chain.gasLimit(height)
+      const offers = { parts: witnesses !== undefined, usage: true, tracers: true }
+      return { height, hash, head, ...offers, ...gasLimit !== null && { gasLimit } }
     }
     case "block":
       return chain.block(asked.height)
