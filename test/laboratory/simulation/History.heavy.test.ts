@@ -86,7 +86,7 @@ for (const answer of ["an error", "an empty list"] as const) {
         yield* assertSound(second)
         assert.isAbove(Number((yield* creditsOf(second.account)).bonus), 0)
         assert.isAbove((yield* auditOf(second)).checkedBlocks, 0)
-        assert.deepStrictEqual(codes, new Set(["SettlingLate"]))
+        assert.deepStrictEqual(codes, new Set())
       }).pipe(Effect.provide(world(answer))))
 
     virtual("a prover that was stopped for longer goes on, and keeps its totals", () =>
@@ -142,7 +142,7 @@ describe("a prover that starts from the contracts' state", () => {
       yield* Effect.all([node.start, settlesAgain, pass(30)])
       yield* assertSound(node)
       assert.isAbove(Number((yield* creditsOf(node.account)).bonus), 0)
-      assert.deepStrictEqual(codes, new Set(["SettlingLate"]))
+      assert.deepStrictEqual(codes, new Set())
     }).pipe(Effect.provide(worldOf("successor", { ledger: { length: 40 }, parameters: shortSuccession }))))
 
   virtual("RW-5: finds money that vanishes later, and does not take the loss for a new start", () =>

@@ -316,7 +316,7 @@ describe("small updates restart no clock", () => {
       const watching = yield* startSharing(1, { blocksPerUpdate: 12, races: false, patience: Duration.minutes(2) })
       yield* pass(30 * minute)
       expect(yield* alarmsOf(watching)).toEqual([])
-      yield* pass(4 * minute)
+      yield* pass(6 * minute)
       expect([yield* alarmsOf(watching), (yield* tip) > 4]).toEqual([["SettlingLate"], true])
     }).pipe(inWorld({ run: 12, length: 12, checkpointInterval: 12, lead: 0 })))
 })

@@ -227,7 +227,7 @@ describe("a rollup with all market rules", () => {
       yield* Ref.set(chain.gasPrice, 11n * gwei)
       assert.isEmpty(yield* alarmsAfter(2 * minute))
       yield* assertSound(node)
-      assert.deepStrictEqual(node.codes, new Set(["SettlementFundLow", "SettlingLate"]))
+      assert.deepStrictEqual(node.codes, new Set(["SettlementFundLow"]))
     }).pipe(Effect.provide(world("fund", { settlementFund: ether / 80n }))))
 
   virtual("RW-11: a node asks for no deposit once L1 has no verifier, as after a wind-down", () =>

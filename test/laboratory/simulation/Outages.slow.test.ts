@@ -70,10 +70,9 @@ describe("ND-1: an hour without", () => {
           const back = yield* Clock.currentTimeMillis
           yield* until("it settles again", Effect.map(updates, (count) => count > before))
           assert.isAtMost((yield* Clock.currentTimeMillis) - back, 60_000, "within a block's time")
-          yield* Effect.sleep(Duration.seconds(5 * minute))
-          // The checkpoints of that hour are late until the node has caught up.
-          assert.deepStrictEqual(codes, ["", code, "", "SettlingLate", ""], "one alarm for the fault, and its end")
-          assert.isAtMost(lines.length, 6, lines.join("\n"))
+          yield* Effect.sleep(Duration.seconds(minute))
+          assert.deepStrictEqual(codes, ["", code, ""], "one alarm, and its end")
+          assert.isAtMost(lines.length, 5, lines.join("\n"))
           yield* assertSound(node)
         }).pipe(Effect.provide([worldOf(what, { ledger: { blockTime: Duration.minutes(1), length: 1_000, price } }), noting]))
       }))

@@ -79,8 +79,7 @@ function* life({ alarms, awaitEvent, call, deployment, makeProver, providerFor, 
   yield* Effect.all([startValidator(), startPoster(), first.start()])
   const { checkpoint } = yield* awaitEvent("CheckpointRegistered", undefined, 5)
   yield* awaitEvent("StateUpdated", ({ to }) => to.number >= checkpoint.number, 5)
-  // That checkpoint has really waited for a day.
-  assert.deepStrictEqual([...alarms].filter((alarm) => !/SettlingLate: .* for 24 h/.test(alarm)), [])
+  assert.deepStrictEqual([...alarms], [])
 }
 
 it("registering, booking, settling, a redundant proof, a claim, a vote, a turn, replacements, and a restart after a day", () =>
