@@ -19,9 +19,13 @@ export interface RevertedCall {
 
 const isRefusal = (error: unknown): boolean => revertOf(error) !== undefined || halted.test(answerIn(error) ?? "")
 
+type Question = (client: PublicClient, call: RevertedCall) => Effect.Effect<boolean>
+
 /** True if the call still fails with its limit, and succeeds without it. False also if the provider cannot tell. */
-export const ranOutOfGas = Effect.fnUntraced(function*(client: PublicClient, { gas, ...call }: RevertedCall) {
-  const attempt = (limit: { readonly gas?: bigint }) => Effect.result(Effect.tryPromise({ try: () => client.call({ ...call, ...limit }), catch: isRefusal }))
+export const ranOutOfGas: Question = Effect.fnUntraced(function*(client, { gas, ...call }) {
+  const attempt = (limit: { readonly gas?: bigint }) => {
+    return Effect.result(Effect.tryPromise({ try: () => client.call({ ...call, ...limit }), catch: isRefusal }))
+  }
   const limited = yield* attempt({ gas })
   return Result.isFailure(limited) && limited.failure && Result.isSuccess(yield* attempt({}))
 })
