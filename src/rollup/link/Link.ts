@@ -1,0 +1,16 @@
+/**
+ * The link that a team publishes, such as `http://team.example:4600/#1f0c…`, and the file that its server gives out.
+ */
+import { Schema } from "effect"
+import { JoinFile } from "../../chains/JoinFile.ts"
+import { fingerprintOf, publicPart, withoutPassword } from "../../chains/link/Fields.ts"
+
+/** @param url of a validator, or of a `watch`. Default: the first validator's. A sequencer's rollup has none */
+export function linkOf(join: JoinFile, url: string): string
+export function linkOf(join: JoinFile, url?: string): string | undefined
+export function linkOf(join: JoinFile, url = join.validators?.[0]?.url): string | undefined {
+  return url && `${withoutPassword(url).replace(/\/$/, "")}/#${fingerprintOf(join)}`
+}
+
+/** The answer to `GET /join.json`. */
+export const servedJoin = (join: JoinFile): string => JSON.stringify(Schema.encodeSync(JoinFile)(publicPart(join)))
