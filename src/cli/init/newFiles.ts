@@ -2,10 +2,11 @@
  * Writes a new configuration and its key, and never overwrites one.
  */
 import { Effect, FileSystem } from "effect"
-import { resolve } from "node:path"
+import { dirname, resolve } from "node:path"
 import { pathToFileURL } from "node:url"
 import { ConfigurationUnusable, writeJson } from "../../platform/config/ConfigurationFile.ts"
 import { writePrivateFile } from "../../platform/config/PrivateFile.ts"
+import { flushFolder } from "../../platform/files/DurableFile.ts"
 import { packageRoot } from "../../platform/process/Folders.ts"
 import type { PreparedKey } from "./accountKey.ts"
 import { InitStopped, type Step } from "./questions.ts"
@@ -20,7 +21,10 @@ export const expectNew = Effect.fnUntraced(function*({ config, keyFile }: Record
   }
 })
 
-/** Writes both files or neither. The key comes last, so that no command ever has to delete a key. */
+/**
+ * Writes both files or neither. The key comes after all that is likely to fail, so that no command ever has to delete
+ * a key. The configuration gets its name last, so that a crash leaves none without its key.
+ */
 export const writeFiles = Effect.fnUntraced(function*(
   config: string,
   kind: "prover" | "rollup",
@@ -31,7 +35,10 @@ export const writeFiles = Effect.fnUntraced(function*(
   // Lets editors complete and check the file. A URL stays right when the file is moved.
   const $schema = pathToFileURL(resolve(packageRoot, "schemas", `${kind}.schema.json`)).href
   // Only its owner may read the file, because the provider's address may contain a key.
-  yield* writeJson(config, { $schema, ...json }, 0o600)
-  if (key.content === undefined) return
-  yield* Effect.onError(writePrivateFile(key.keyFile, key.content), () => Effect.ignore(fs.remove(config)))
+  const draft = `${config}.new`
+  yield* writeJson(draft, { $schema, ...json }, 0o600)
+  const saveKey = key.content === undefined ? Effect.void : writePrivateFile(key.keyFile, key.content)
+  yield* Effect.onError(saveKey, () => Effect.ignore(fs.remove(draft)))
+  yield* fs.rename(draft, config)
+  yield* Effect.promise(() => flushFolder(dirname(config)))
 }, Effect.uninterruptible)
