@@ -37,7 +37,8 @@ it.live.skipIf(!hasGo)("a block's witness that exceeds the heap is stored with t
       ...Object.fromEntries(large.map((number) => [addressOf(number), contract(`0x00${randomBytes(65_535).toString("hex")}`)])),
       [reader]: contract(assemble(large.map((number) => [number, "EXTCODESIZE", "POP"])))
     }
-    const geth = yield* startChain({ alloc, forks: { amsterdamTime: 0 }, gasLimit: 60_000_000 })
+    // The manual raises this limit for large witnesses. A busy machine needs over 30 seconds for this one.
+    const geth = yield* startChain({ alloc, forks: { amsterdamTime: 0 }, gasLimit: 60_000_000, writeTimeout: 600 })
     const { files: [file] } = yield* Effect.promise(async () => {
       await buildBlock(geth, [])
       await buildBlock(geth, [await signed({ ...usualTerms(await nextBlock(geth.client)), to: reader, gas: 2n ** 24n })])

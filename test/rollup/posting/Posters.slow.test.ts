@@ -2,7 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Logger, Stream } from "effect"
-import { readFileSync, writeFileSync } from "node:fs"
+import { readFileSync, rmSync, writeFileSync } from "node:fs"
 import { keccak256, parseTransaction } from "viem"
 import { checkpointRegistryAbi, rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { certificateDomainOf } from "../../../src/chains/l1/contracts/Deployment.ts"
@@ -260,13 +260,16 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
     const { at, deployment } = rig.rollup
     const file = JSON.parse(readFileSync(at("rollup.json"), "utf8"))
     writeFileSync(at("limited.json"), JSON.stringify({ ...file, l1: { ...file.l1, dailyPayments: "3 ETH" } }))
+    // L1 has forgotten what the other tests have paid.
+    rmSync(at("l1-payments.json"), { force: true })
     const held = Effect.promise(() => rig.chain.getBalance({ address: deployment.vault }))
     const before = yield* held
     for (const blocks of [[1, 900], [1_800]]) {
       const poster = yield* rig.start({ ...yield* readDeployedRollup(at("limited.json")), waiting: rig.supply(blocks) })
       yield* until("it has registered", async () => await rig.chain.mine({ blocks: 1 }).then(rig.head) === blocks.at(-1))
-      // The payment is another transaction, which may miss that block.
-      yield* until("it has paid", async () => await rig.chain.mine({ blocks: 1 }).then(rig.paidBlocks) > 0)
+      // The deposit or the fees may use up the limit, and the fees may miss that block.
+      const mined = Effect.andThen(Effect.promise(() => rig.chain.mine({ blocks: 1 })), held)
+      yield* until("it has paid", mined, { holds: (now) => now - before >= 3n * fee })
       yield* Fiber.interrupt(poster)
       assert.strictEqual((yield* held) - before, 3n * fee)
     }
