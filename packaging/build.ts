@@ -13,17 +13,25 @@ import { watchPage } from "../src/rollup/watch/WatchRoutes.ts"
 import { findCommit } from "../src/platform/process/Commit.ts"
 import { packageRoot } from "../src/platform/process/Folders.ts"
 import { setupFiles, trustedSetup } from "../src/proofs/honk/Setup.ts"
+import manifest from "../package.json" with { type: "json" }
 import { bundle } from "./bundle.ts"
 import { compressPoints } from "./compressPoints.ts"
 import { sortUnions } from "./sortUnions.ts"
 
 const dist = join(packageRoot, "dist")
 rmSync(dist, { recursive: true, force: true })
+const tsc = join(packageRoot, "node_modules", ".bin", "tsc")
 // Declarations are for what the package exports. One thread keeps timing out of their bytes.
 for (const project of ["tsconfig.json", "declarations.json"]) {
-  execFileSync(join(packageRoot, "node_modules", ".bin", "tsc"), ["--singleThreaded", "--project", join(packageRoot, "packaging", project)], {
-    stdio: "inherit"
-  })
+  execFileSync(tsc, ["--singleThreaded", "--project", join(packageRoot, "packaging", project)], { stdio: "inherit" })
+}
+
+// tsc declares every module that an entry point runs. The entry points' types refer to only a third of them.
+const entryTypes = Object.values(manifest.exports).flatMap((entry) => typeof entry === "string" ? [] : entry.types)
+const listing = ["--ignoreConfig", "--listFilesOnly", "--module", "nodenext", ...entryTypes]
+const referred = new Set(execFileSync(tsc, listing, { cwd: packageRoot, encoding: "utf8" }).split("\n"))
+for (const file of globSync(join(dist, "**", "*.d.ts"))) {
+  if (!referred.has(file)) rmSync(file)
 }
 
 // snarkjs has no types, so the package brings ours. Under another name, they hide none that a program has installed.
