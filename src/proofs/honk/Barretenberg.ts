@@ -7,7 +7,7 @@ import { ChildProcess, ChildProcessSpawner } from "effect/process"
 import os from "node:os"
 import path from "node:path"
 import { bbMissing, findBbBinary } from "./BbBinary.ts"
-import { readSetup, type Setup, setupFiles, trustedSetup } from "./Setup.ts"
+import { isPackaged, readSetup, type Setup, setupFiles, trustedSetup } from "./Setup.ts"
 
 /** The program `bb`, which makes UltraHonk proofs, failed. The message includes its output. */
 export class BarretenbergFailed extends Schema.TaggedError<BarretenbergFailed>()("BarretenbergFailed", {
@@ -57,11 +57,13 @@ export interface HonkProof {
 export const make = Effect.fn("Barretenberg.make")(function*({ niceness = 0, setup: folder = trustedSetup }: BarretenbergOptions = {}) {
   const files = yield* FileSystem.FileSystem
   const spawner = yield* ChildProcessSpawner.ChildProcessSpawner
+  const installed = yield* Effect.promise(findBbBinary)
+  const missing = new BarretenbergFailed({ task: "start", detail: bbMissing })
+  // The lean package has neither the program nor its points.
+  if (installed === null && isPackaged(folder)) return yield* missing
   const setup: Setup = yield* readSetup(folder)
-  const program = setup.isCanonical ? yield* Effect.promise(findBbBinary) : path.join(folder, setupFiles.program)
-  if (program === null) {
-    return yield* new BarretenbergFailed({ task: "start", detail: bbMissing })
-  }
+  const program = setup.isCanonical ? installed : path.join(folder, setupFiles.program)
+  if (program === null) return yield* missing
   const failing = (task: string) =>
     Effect.mapError((error: { readonly message: string }) =>
       error instanceof BarretenbergFailed ? error : new BarretenbergFailed({ task, detail: error.message })

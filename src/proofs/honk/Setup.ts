@@ -54,7 +54,7 @@ const reading = <A>(file: string, read: () => Promise<A>) =>
   Effect.tryPromise({ try: read, catch: (error) => new SetupUnusable({ path: file, reason: systemFault(error)?.reason ?? String(error) }) })
 
 /** pnpm reaches a package through a link. */
-const isPackaged = (folder: string): boolean => existsSync(folder) && realpathSync(folder) === realpathSync(trustedSetup)
+export const isPackaged = (folder: string): boolean => existsSync(folder) && realpathSync(folder) === realpathSync(trustedSetup)
 
 /** Reads what a setup is. `bb` would download missing points, so all files are checked here. */
 export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effect.fn.Return<Setup, SetupUnusable> {
