@@ -35,8 +35,8 @@ export const mainOf = (checkout: string): string => checkout === packageRoot ? b
 const buildInto = async (folder: string): Promise<void> => {
   const { bundle } = await import("../../packaging/bundle.ts")
   const entry = `import.meta.resolve("./main.js")`
-  const handler = (code: string) => ({ code: code.replace(`moduleUrl("../main.ts", import.meta.url)`, entry), map: null })
-  const forChildren = { name: "bundled-children", transform: { filter: { id: /OperatorProcess\.ts$/ }, handler } }
+  const handler = (code: string) => ({ code: code.replace(`moduleUrl("../../main.ts", import.meta.url)`, entry), map: null })
+  const forChildren = { name: "bundled-children", transform: { filter: { id: /\/Programs\.ts$/ }, handler } }
   for (const old of globSync(join(bundles, "*"))) {
     const age = Date.now() - (statSync(old, { throwIfNoEntry: false })?.mtimeMs ?? 0)
     if (age > day) rmSync(old, { recursive: true, force: true })

@@ -10,7 +10,7 @@ import { ownVariables } from "../../platform/config/Variables.ts"
 export const urlVariables: ReadonlyArray<string> = ["L1", "SOURCE", "LEDGER", "NODE", "RPC"].map((name) => `LIGNUM_${name}_URL`)
 
 /** No program takes these for a setting of its own. */
-const isNoSetting = (name: string): boolean => /^LIGNUM_(ANVIL$|TEST_)/.test(name)
+const isNoSetting = (name: string): boolean => /^LIGNUM_(ANVIL$|PASSWORD_FD$|TEST_)/.test(name)
 
 /** The names of the settings in the environment. An empty one counts as not set. */
 export const setVariables = (): ReadonlyArray<string> => {

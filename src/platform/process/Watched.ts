@@ -1,8 +1,9 @@
 /**
  * Runs servers as child processes that end when this process ends, even if it is killed.
  */
-import { Effect, type Scope } from "effect"
+import { Effect, Redacted, type Scope } from "effect"
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process"
+import type { Writable } from "node:stream"
 
 /**
  * A shell script that stops the child when the pipe from this process closes, which also happens when this process is killed. The script
@@ -27,17 +28,30 @@ export interface WatchedOptions {
   /** The user to run as. Default: the current one. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined
   readonly env?: NodeJS.ProcessEnv
+  /** The program can read it from {@link secretDescriptor}. */
+  readonly secret?: Redacted.Redacted<string> | undefined
 }
+
+/** The watchdog uses 3. */
+export const secretDescriptor = 4
 
 /** Runs a program until the scope closes, then stops it and waits for its exit. It is detached, so Ctrl-C in a terminal does not reach it. */
 export const runWatched = (
   [program, ...args]: readonly [string, ...Array<string>],
-  { env, signal = "TERM", user }: WatchedOptions = {}
+  { env, secret, signal = "TERM", user }: WatchedOptions = {}
 ): Effect.Effect<ChildProcessWithoutNullStreams, never, Scope.Scope> =>
   Effect.acquireRelease(
-    Effect.sync(() =>
-      spawn("sh", ["-c", watchdog(signal), "sh", program, ...args], { stdio: ["pipe", "pipe", "pipe"], detached: true, ...user, env: env ?? process.env })
-    ),
+    Effect.sync(() => {
+      const child = spawn("sh", ["-c", watchdog(signal), "sh", program, ...args], {
+        stdio: ["pipe", "pipe", "pipe", "ignore", secret === undefined ? "ignore" : "pipe"],
+        detached: true,
+        ...user,
+        env: env ?? process.env
+      })
+      // A program that ends before it has read the secret breaks the pipe.
+      if (secret) (child.stdio[secretDescriptor] as Writable).on("error", () => {}).end(Redacted.value(secret))
+      return child as ChildProcessWithoutNullStreams
+    }),
     (child) =>
       Effect.callback<void>((resume) => {
         if (child.exitCode !== null || child.signalCode !== null) return resume(Effect.void)
