@@ -30,6 +30,15 @@ const existingKey = Effect.fnUntraced(function*(files: KeyFile): Step<PreparedKe
   return { keyFile, isEncrypted, address: privateKeyToAddress(Redacted.value(yield* readAccountKey(files))) }
 })
 
+export const newKey = Effect.fnUntraced(function*(
+  keyFile: string,
+  password: Redacted.Redacted<string> | undefined
+): Step<Required<PreparedKey>> {
+  const key = Redacted.make(generatePrivateKey())
+  const content = password === undefined ? key : Redacted.make(yield* encryptKey(key, password))
+  return { keyFile, content, isEncrypted: password !== undefined, address: privateKeyToAddress(Redacted.value(key)) }
+})
+
 /**
  * Opens the key, or makes one if its file does not exist.
  *
@@ -40,7 +49,5 @@ export const prepareKey = Effect.fnUntraced(function*(files: KeyFile, worthless:
   if (yield* (yield* FileSystem.FileSystem).exists(keyFile)) return yield* existingKey(files)
   const typed = worthless ? Effect.undefined : askNewPassword(keyFile)
   const password = passwordFile === undefined ? yield* typed : yield* readNewPassword(passwordFile)
-  const key = Redacted.make(generatePrivateKey())
-  const content = password === undefined ? key : Redacted.make(yield* encryptKey(key, password))
-  return { keyFile, content, isEncrypted: password !== undefined, address: privateKeyToAddress(Redacted.value(key)) }
+  return yield* newKey(keyFile, password)
 })

@@ -20,6 +20,7 @@ import { plainText } from "../../platform/errors/PlainText.ts"
 import { withPlainConsole } from "../../platform/process/PlainOutput.ts"
 import { withoutTypedSecrets } from "./typedSecrets.ts"
 import { OnSecretRead } from "../../platform/config/OnSecretRead.ts"
+import { NamedWaits } from "../../platform/telemetry/Waiting.ts"
 
 /** The exit code of the process. Help and a wrong command line end the command with the same kind of error. */
 export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {
@@ -86,6 +87,7 @@ export const runCommandLine = (words: ReadonlyArray<string>) => {
     Effect.tapCause(report(withoutTypedSecrets(typed))),
     withPlainConsole,
     Effect.provideService(AskPassword, askPassword),
+    Effect.provideService(NamedWaits, new Set()),
     Effect.provideService(OnSecretRead, (text) => void typed.push(text)),
     Effect.provide(Layer.provideMerge(presenter(withoutTypedSecrets(typed)), NodeServices.layer))
   )

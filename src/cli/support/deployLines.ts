@@ -6,6 +6,8 @@ import { explainLiveness, keepsPace, type LivenessTerms, liveUpTo, paysUpTo } fr
 import { counted } from "../../platform/monitor/Health.ts"
 import type { Fact } from "../../rollup/config/Fact.ts"
 import type { Preview } from "../../rollup/deploy/Preview.ts"
+import { capFacts } from "../../rollup/forecast/CapFacts.ts"
+import { worstDayFacts } from "../../rollup/forecast/WorstDay.ts"
 import { table } from "./output.ts"
 
 /** What follows from a rollup's file for provers with default settings. */
@@ -44,17 +46,49 @@ export const deployWarnings = (preview: Preview, { nodes, risks }: Outlook): Rea
   return [...preview.warnings, ...risks, ...nodes === undefined ? [] : lagWarnings(nodes, preview)]
 }
 
-export const deployLines = (preview: Preview, outlook: Outlook, dryRun: boolean): ReadonlyArray<string> => {
-  const [{ nodes }, warnings] = [outlook, deployWarnings(preview, outlook)]
-  const isLive = nodes !== undefined && keepsPace(nodes, 3)
-  const state = preview.isDeployed ? "The deployed contracts match the file" : "The rollup can be deployed"
+type Lines = ReadonlyArray<string>
+
+export const inParagraphs = (paragraphs: ReadonlyArray<Lines>): Lines => {
+  return paragraphs.flatMap((lines) => lines.length === 0 ? [] : [...lines, ""])
+}
+
+export const permanentLines = (facts: ReadonlyArray<Fact> | undefined): Lines => {
+  return facts === undefined ? [] : ["These values can never change:", ...table(facts)]
+}
+
+const headlines = ["cost a day", "cost in a spike", "cost to deploy", "cryptography"]
+
+/** The figures that a team must see before it pays, and those of other names. */
+export const headlinesOf = (facts: ReadonlyArray<Fact>, ...others: Lines): ReadonlyArray<Fact> => {
+  return facts.filter(([name]) => [...headlines, ...others].includes(name))
+}
+
+const opening = (preview: Preview, outlook: Outlook, dryRun: boolean): ReadonlyArray<Lines> => {
+  const warnings = deployWarnings(preview, outlook)
+  const once = preview.cost?.shortfall === undefined ? "" : " once its account has the ether"
+  const state = preview.isDeployed ? "The deployed contracts match the file" : `The rollup can be deployed${once}`
   const verdict = warnings.length === 0 ? `✓ ${state}.` : `▲ ${state}, with ${counted(warnings.length, "warning")}.`
-  const paragraphs = [
+  return [
     [dryRun ? `${verdict} This was a dry run: nothing was sent, and no file was written.` : verdict],
     warnings.map((warning) => `WARN ${warning}`),
-    preview.permanent ? ["These values can never change:", ...table(preview.permanent)] : [],
-    table([...isLive ? livenessFacts(nodes) : [], ...preview.facts]),
-    isLive ? livenessNote : []
+    permanentLines(preview.permanent)
   ]
-  return paragraphs.flatMap((lines) => lines.length === 0 ? [] : [...lines, ""])
+}
+
+/** @param payments what the command pays besides */
+export const briefLines = (preview: Preview, outlook: Outlook, payments: ReadonlyArray<Fact> = []): Lines => {
+  return inParagraphs([...opening(preview, outlook, false), table([...headlinesOf(preview.facts), ...payments])])
+}
+
+/** With all figures. */
+export const deployLines = (preview: Preview, outlook: Outlook, dryRun: boolean): Lines => {
+  const { facts, plan } = preview
+  const { nodes } = outlook
+  const isLive = nodes !== undefined && keepsPace(nodes, 3)
+  const extremes = plan.workload === undefined ? [] : [...capFacts(plan), ...worstDayFacts(plan)]
+  return inParagraphs([
+    ...opening(preview, outlook, dryRun),
+    table([...isLive ? livenessFacts(nodes) : [], ...facts, ...extremes]),
+    isLive ? livenessNote : []
+  ])
 }

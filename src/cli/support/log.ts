@@ -80,6 +80,11 @@ export const withLog = (usual: LogLevel.LogLevel, write: Writer) => <A, E, R>(ef
       Effect.provideService(References.MinimumLogLevel, Option.getOrElse(Option.flatten(flag), () => usual))
     ))
 
+/** Whether `--log-level debug` asks a command for all of its figures. */
+export const wantsDetails: Effect.Effect<boolean> = Effect.map(Effect.serviceOption(GlobalFlag.LogLevel), (flag) => {
+  return Option.exists(Option.flatten(flag), (level) => ["Debug", "Trace", "All"].includes(level))
+})
+
 /** Writes one line. */
 export const toStderr = (line: string) => {
   process.stderr.write(`${fitLine(line, process.stderr).join("\n")}\n`)

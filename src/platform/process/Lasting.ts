@@ -2,6 +2,7 @@
  * Prepares the process for a program that runs until it is told to stop.
  */
 import { Effect, type Scope } from "effect"
+import { NamedWaits } from "../telemetry/Waiting.ts"
 import { printOnlyLog } from "./StandardStreams.ts"
 
 /** Handles a signal until the scope closes. */
@@ -31,5 +32,5 @@ export const lasting = <A, E, R>(command: Effect.Effect<A, E, R>): Effect.Effect
     for (const signal of ["SIGINT", "SIGTERM"] as const) {
       yield* onSignal(signal, yield* Effect.cached(Effect.logInfo(`got ${signal}, and stops`)))
     }
-    return yield* command
+    return yield* Effect.provideService(command, NamedWaits, undefined)
   }))

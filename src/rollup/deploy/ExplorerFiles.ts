@@ -76,7 +76,7 @@ export const writeExplorerFiles = Effect.fnUntraced(
         yield* fs.writeFileString(join(place, "input.json"), each.input)
       }
     }
-    yield* Effect.logInfo(`${folder} has the files with which an explorer verifies the contracts`)
+    yield* Effect.logDebug(`${folder} has the files with which an explorer verifies the contracts`)
   },
   Effect.catch(({ message }) => Effect.logWarning(`the files for explorers are incomplete: ${message}`))
 )

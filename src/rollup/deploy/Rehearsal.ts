@@ -14,7 +14,7 @@ import { type L1Client, l1Reader } from "../../chains/l1/L1Client.ts"
 import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import { ether, roughEther } from "../../domain/Ether.ts"
 import { type Address, toAddress } from "../../domain/Hash.ts"
-import { bidFor, marketWithin } from "../../domain/outbox/Bid.ts"
+import { bidFor, marketWithin, worstCostOf } from "../../domain/outbox/Bid.ts"
 import { gasLimit } from "../../domain/outbox/TransactionSize.ts"
 import type { Creation, Creator } from "../creation/ContractCreation.ts"
 
@@ -29,6 +29,11 @@ export interface CreationCost {
   readonly priorityFee: bigint
   /** The creator's limit, or else twice the first offer, so that a transaction can be replaced, up to the usual limit. */
   readonly maxFeePerGas: bigint
+  readonly balance: bigint
+  /** The balance that the creations and the payments need, with room for a rising price of gas. */
+  readonly needed: bigint
+  /** Present if the account has less. */
+  readonly shortfall?: DeploymentFailed
 }
 
 /** The contracts that a creation finds on L1, if all before it have succeeded. */
@@ -77,11 +82,12 @@ const estimateAll = Effect.fnUntraced(function*(client: PublicClient, creations:
 })
 
 /**
- * Executes the creations that L1 does not have yet, and compares their cost with the account's limits.
+ * Executes the creations that L1 does not have yet, and compares their cost with the account's limits. Too little
+ * ether is no failure here, so that a team can see a deployment before it has funded the account.
  *
  * @param payments what the account pays afterwards, in wei
  */
-export const rehearse = Effect.fn("rehearse")(function*(
+export const measureCost = Effect.fn("measureCost")(function*(
   by: Creator,
   creations: ReadonlyArray<Creation>,
   payments: bigint
@@ -102,16 +108,17 @@ export const rehearse = Effect.fn("rehearse")(function*(
   const limits = limitsOf(by)
   const { baseFee, priorityFee } = marketWithin(limits, market)
   const wei = gas * (baseFee + priorityFee)
+  const cost = { contracts: missing.length, gas, wei, baseFee, priorityFee, balance }
   // All creations count as one transaction here. They need not fit into one block.
   const funds = { now: yield* Clock.currentTimeMillis, market: { baseFee, priorityFee }, balance, spendings }
   const bid = bidFor(limits, funds, { gas, value: payments })
   if (Result.isFailure(bid)) {
     const hold = bid.failure
-    const reason = hold._tag !== "AccountEmpty" ? explainNoBid(hold, address) : (
-      `${address} has ${ether(balance)}, and needs ${roughEther(hold.needed)}, with room for a rising gas price. ` +
-      `At the present price, it pays ${roughEther(wei + payments)}. Send it ether, and run the command again`
-    )
-    return yield* new DeploymentFailed({ step, reason })
+    if (hold._tag !== "AccountEmpty") return yield* new DeploymentFailed({ step, reason: explainNoBid(hold, address) })
+    const { needed } = hold
+    const reason = `${address} has ${ether(balance)}, and needs ${roughEther(needed)}, with room for a rising gas ` +
+      `price. At the present price, it pays ${roughEther(wei + payments)}. Send it ether, and run the command again`
+    return { ...cost, maxFeePerGas: limits.maxFeePerGas, needed, shortfall: new DeploymentFailed({ step, reason }) }
   }
   const largest = gasLimit(estimates.reduce((most, each) => max(most, each), 0n), market.blockGasLimit)
   const cap = yield* exceededFeeCap(by, largest, baseFee + priorityFee)
@@ -121,5 +128,9 @@ export const rehearse = Effect.fn("rehearse")(function*(
   }
   const doubled = 2n * bid.success.fees.maxFeePerGas
   const maxFeePerGas = by.maxFeePerGas === undefined && doubled < limits.maxFeePerGas ? doubled : limits.maxFeePerGas
-  return { contracts: missing.length, gas, wei, baseFee, priorityFee, maxFeePerGas }
+  return { ...cost, maxFeePerGas, needed: worstCostOf(bid.success) + payments }
 })
+
+/** Fails unless the account can pay for the creations. */
+export const rehearse = (by: Creator, creations: ReadonlyArray<Creation>, payments: bigint) =>
+  Effect.tap(measureCost(by, creations, payments), ({ shortfall }) => shortfall ?? Effect.void)

@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { day } from "../../domain/SpanText.ts"
+import { waitingFor } from "../../platform/telemetry/Waiting.ts"
 import { metered } from "./Metered.ts"
 import { behind, down, type Source, type SourceFault } from "./Source.ts"
 
@@ -35,4 +36,6 @@ const sampleDay = Effect.fnUntraced(function*(source: Source): Effect.fn.Return<
 
 /** If the node cannot count surcharges, the sample lacks them. The checks of the source name that fault. */
 export const measureTraffic = (source: Source, schedule?: GasSchedule): Effect.Effect<Traffic, SourceFault> =>
-  Effect.catchIf(sampleDay(metered(source, schedule)), () => schedule !== undefined, () => sampleDay(source))
+  Effect.catchIf(sampleDay(metered(source, schedule)), () => schedule !== undefined, () => sampleDay(source)).pipe(
+    waitingFor("the L2 node")
+  )

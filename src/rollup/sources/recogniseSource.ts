@@ -4,6 +4,7 @@
 import { Effect, type FileSystem, Schema, type Scope } from "effect"
 import { SourceRules } from "../../domain/source/SourceChain.ts"
 import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
+import { waitingFor } from "../../platform/telemetry/Waiting.ts"
 import { openSource } from "./openSource.ts"
 
 /** The section `source` of `rollup.json`. */
@@ -17,13 +18,17 @@ const candidates: ReadonlyArray<StatedSource> = [
 ]
 
 /** A node that answers as none of them counts as an EVM node, so that the checks say what it lacks. */
-export const recogniseSource = Effect.fnUntraced(function*(
-  node: string
-): Effect.fn.Return<StatedSource, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
-  if (node.startsWith("command:")) return { kind: "command" }
-  for (const candidate of candidates) {
-    const source = yield* openSource(Schema.decodeSync(SourceRules)(candidate), node)
-    if (yield* Effect.isSuccess(source.finalHeight)) return candidate
-  }
-  return { kind: "evm" }
-}, Effect.scoped)
+export const recogniseSource = Effect.fnUntraced(
+  function*(
+    node: string
+  ): Effect.fn.Return<StatedSource, ConfigurationUnusable, FileSystem.FileSystem | Scope.Scope> {
+    if (node.startsWith("command:")) return { kind: "command" }
+    for (const candidate of candidates) {
+      const source = yield* openSource(Schema.decodeSync(SourceRules)(candidate), node)
+      if (yield* Effect.isSuccess(source.finalHeight)) return candidate
+    }
+    return { kind: "evm" }
+  },
+  Effect.scoped,
+  waitingFor("the L2 node")
+)

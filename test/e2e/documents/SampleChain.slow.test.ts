@@ -49,6 +49,14 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     expect(JSON.parse(textOf("examples/sample-chain/keys/manifest.json")).maxBlockGas).toBe(evmWitnessCap)
   })
 
+  it("gets the verdict, the permanent values and the next step in at most 300 words", () => {
+    expect(printed.briefConfigure).toMatch(/cost a day[^]*never change[^]*is ready[^]*lignum deploy/)
+    expect(printed.briefDeploy).toMatch(/can be deployed[^]*never change[^]*cost to deploy[^]*link: http\S+#\w{32}/)
+    for (const output of [printed.briefConfigure, printed.briefDeploy]) {
+      expect(output.trim().split(/\s+/).length, output).toBeLessThanOrEqual(300)
+    }
+  })
+
   it("prints the guides' samples", () => {
     expectSamples("docs/rollup/costs.md", printed.configure)
     expectSamples("docs/rollup/costly-blocks.md", printed.configure)

@@ -85,12 +85,15 @@ export const followGuides = Effect.gen(function*() {
     const created = await lignumHere(["validator", "create", ...keyFile, "--url", `http://127.0.0.1:${port}`])
     writeFileSync(at("a.json"), created.stdout)
     const [config, join] = [["--config", at("rollup.json")], ["--join", at("join.json")]]
+    const allFigures = ["--log-level", "debug"]
     const printed = {
-      quiet: await configure("quiet.json", 1e6),
-      patient: await configure("patient.json", 1e6, "--settle-within", "2 hours"),
-      race: await configure("race.json", 15e6, "--strangers", "no"),
-      configure: await configure("rollup.json", 15e6),
-      deploy: await run("deploy", ...config, ...source),
+      quiet: await configure("quiet.json", 1e6, ...allFigures),
+      patient: await configure("patient.json", 1e6, "--settle-within", "2 hours", ...allFigures),
+      race: await configure("race.json", 15e6, "--strangers", "no", ...allFigures),
+      configure: await configure("long.json", 15e6, ...allFigures),
+      briefConfigure: await configure("rollup.json", 15e6),
+      deploy: await run("deploy", ...config, ...source, "--dry-run"),
+      briefDeploy: await run("deploy", ...config, ...source),
       init: await init("usual", ["127.0.0.1", "localhost"]),
       cautious: await init("cautious", ["127.0.0.1", "localhost"], "--highest-base-fee", "20 gwei"),
       oneProvider: await init("alone", ["127.0.0.1"])

@@ -3,6 +3,7 @@
  */
 import { Effect, Schema } from "effect"
 import { reasonOf } from "../contracts/DeploymentFailed.ts"
+import { waitingFor } from "../../../platform/telemetry/Waiting.ts"
 
 /** A step on L1 failed. Fix the reason, then repeat it. */
 export class L1StepFailed extends Schema.TaggedError<L1StepFailed>()("L1StepFailed", {
@@ -20,4 +21,6 @@ export const named = <A, R>(step: string, part: Effect.Effect<A, L1StepFailed, R
 
 /** Runs a step on L1 and names it in errors. */
 export const onL1Step = <A>(step: string, task: () => Promise<A>) =>
-  Effect.tryPromise({ try: task, catch: (error) => new L1StepFailed({ step, reason: reasonOf(error) }) })
+  Effect.tryPromise({ try: task, catch: (error) => new L1StepFailed({ step, reason: reasonOf(error) }) }).pipe(
+    waitingFor(`L1: ${step}`)
+  )

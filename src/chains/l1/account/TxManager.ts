@@ -16,6 +16,7 @@ import type { Fees } from "../../../domain/outbox/GasPolicy.ts"
 import { mostReverts } from "../../../domain/outbox/Reverts.ts"
 import { emptyGas, gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 import { pauseAfter, retry } from "../../../platform/telemetry/Retry.ts"
+import { waitingFor } from "../../../platform/telemetry/Waiting.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { L1StepFailed, named } from "./AccountSteps.ts"
 import { Bidding, type FeeLimits, type TxCandidate } from "./Bidding.ts"
@@ -176,7 +177,7 @@ class Manager {
           (yield* retry(named(goal.step, this.#confirm(goal.step, block, hash)), rereading))
         if (isConfirmed) return { block: BigInt(block), paid: [...offered.values()].at(-1)?.value ?? 0n }
       }
-    })
+    }).pipe(waitingFor(`L1: ${goal.step}`))
 
   #cancellation(step: string, nonce: number): TxCandidate {
     return {
@@ -284,7 +285,7 @@ class Manager {
     return Effect.gen({ self: this }, function*() {
       const isDevelopment = isDevelopmentChain(this.#account.chainId)
       const confirmations = `${this.#depth + 1} confirmations`
-      yield* Effect.logInfo(`${step} waits for ${confirmations}`)
+      yield* Effect.logDebug(`${step} waits for ${confirmations}`)
       let newest = { number: block, since: yield* uptime }
       while (newest.number < block + this.#depth) {
         yield* Effect.sleep(isDevelopment ? "250 millis" : "2 seconds")

@@ -9,6 +9,7 @@ import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../../platform/errors/InnermostReason.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, settlementErrorsAbi } from "./abi.ts"
 import { answerIn, unansweredIn } from "../Providers.ts"
+import { waitingFor } from "../../../platform/telemetry/Waiting.ts"
 
 /** The deployment failed. Contracts that were already deployed are harmless and stay unused. Fix the reason, then deploy again. */
 export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("DeploymentFailed", {
@@ -57,7 +58,9 @@ export const reasonOf = (error: unknown): string => {
 
 /** Runs one step of a deployment. */
 export const attempt = <A>(step: string, task: () => Promise<A>): Effect.Effect<A, DeploymentFailed> =>
-  Effect.tryPromise({ try: task, catch: (error) => new DeploymentFailed({ step, reason: reasonOf(error) }) })
+  Effect.tryPromise({ try: task, catch: (error) => new DeploymentFailed({ step, reason: reasonOf(error) }) }).pipe(
+    waitingFor(`L1: ${step}`)
+  )
 
 /** Fails the deployment unless a condition holds. */
 export const expect = (step: string, holds: boolean, reason: string): Effect.Effect<void, DeploymentFailed> =>

@@ -1,0 +1,85 @@
+// @module-tag realtime
+import { expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { existsSync, readdirSync, writeFileSync } from "node:fs"
+import { parseEther } from "viem"
+import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
+import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
+import { commandOf, isRunning } from "../../support/processes.ts"
+import { until } from "../../support/until.ts"
+import { answersFor, configuredTeam, machineIn, paidOnce, paymentsOf, runsLine, startL2 } from "./team.ts"
+
+const withPasswordFile = (folder: string): ReadonlyArray<string> => {
+  writeFileSync(`${folder}/password`, "correct horse\n", { mode: 0o600 })
+  return ["--l1-password-file", "password"]
+}
+
+it.live("it waits for ether and for consent, deploys once, and keeps its programs running", () =>
+  Effect.gen(function*() {
+    const { account, fund, l1, team, up } = yield* configuredTeam(withPasswordFile)
+    const unasked = yield* team.start(...up)
+    const [, amount] = yield* unasked.says(new RegExp(`Send ([\\d.]+) ETH to ${account}.*Waiting`))
+    yield* fund(parseEther(amount))
+    expect(yield* unasked.ended).toBe(2)
+    expect(unasked.text()).toMatch(/anyone can forge[^]*never change[^]*cost a day[^]*cost to deploy[^]*your prover[^]*add --yes/)
+    expect(yield* Effect.promise(() => l1.getTransactionCount({ address: account, blockTag: "pending" }))).toBe(0)
+
+    const first = yield* team.start(...up, "--yes")
+    const [, link] = yield* first.says(runsLine)
+    expect((yield* Effect.promise(() => fetch(link))).status).toBe(200)
+    expect(yield* team.run(...up)).toMatchObject({ code: 2, text: expect.stringContaining("already runs") })
+    yield* team.programsRun
+    expect(team.json("prover.key")).toHaveProperty("crypto")
+    expect(team.pids().map(commandOf).join()).not.toContain("correct horse")
+
+    const [validator, ...others] = team.pids()
+    process.kill(validator, "SIGKILL")
+    yield* until("a new validator serves", async () => team.pids()[0] !== validator && (await fetch(link)).ok)
+    expect(team.pids().slice(1)).toEqual(others)
+
+    const before = team.pids()
+    yield* first.stop("SIGKILL")
+    yield* until("the programs have ended with it", () => !before.some(isRunning))
+    expect((yield* team.run("leave")).code).toBe(0)
+    const second = yield* team.start(...up)
+    yield* second.says(/prover has left/)
+    expect((yield* second.says(runsLine))[1]).toBe(link)
+    expect(yield* second.stop("SIGTERM")).toBe(0)
+    expect(yield* Effect.promise(() => paymentsOf(l1, account, team.json("join.json")))).toEqual(paidOnce)
+  }))
+
+it.live("after `deploy` and `init`, it asks before it pays, and keeps their files", () =>
+  Effect.gen(function*() {
+    const { account, fund, l1, l2, team, up } = yield* configuredTeam()
+    yield* fund()
+    const deployed = yield* team.run("deploy", "--source", l2, "--yes")
+    const own = ["--l1-key-file", "own.key", "--keys", "mock", "--development-keys"]
+    yield* team.run("init", "--join", "join.json", "--l1", l1.transport.url, ...own)
+    writeFileSync(team.at("prover.json"), JSON.stringify({ ...team.json("prover.json"), api: { port: 0 } }))
+    const files = () => ["rollup.json", "join.json", "prover.json", "validator.key"].map(team.read)
+    const before = files()
+
+    expect(yield* team.run(...up)).toMatchObject({ code: 2, text: expect.stringMatching(/your prover[^]*add --yes/) })
+    const running = yield* team.start(...up, "--yes")
+    expect(deployed.text).toContain((yield* running.says(runsLine))[1])
+    yield* team.programsRun
+    expect(files()).toEqual(before)
+    expect(existsSync(team.at("prover.key"))).toBe(false)
+    expect(yield* Effect.promise(() => paymentsOf(l1, account, team.json("join.json")))).toEqual(paidOnce)
+  }))
+
+it.live("`configure --url` makes no validator for real money, and a refusal leaves no file", () =>
+  Effect.gen(function*() {
+    const { url: mainnet } = yield* Anvil.start({ port: 0, chainId: 1 })
+    const answers = answersFor(mainnet, yield* startL2)
+    const team = machineIn(yield* temporaryFolder)
+    for (const [flags, reason] of [
+      [["--url", "http://127.0.0.1:4600"], /real money.*validator create/],
+      [["--url", "http://0.0.0.0:4600"], /--url.*others can reach/],
+      [["--url", "http://127.0.0.1"], /--url.*with a port/],
+      [[], /no validator.*--url/]
+    ]) {
+      expect(yield* team.run("configure", ...flags, ...answers)).toEqual({ code: 2, text: expect.stringMatching(reason) })
+      expect(readdirSync(team.folder)).toEqual([])
+    }
+  }))
