@@ -402,6 +402,14 @@ groups:
           summary: "The vault lacks prover fees of blocks that wait. An update records them as debts, and no fund refunds that gas."
           description: "Ask the rollup's team to pay: `lignum post` does, and any account can call `fund()` on the vault. To settle anyway, raise `settling.maxLoss`. Under Amsterdam, 64 debts cost 0.00704 ETH for each gwei of the gas price."
           runbook_url: "http://{{ $labels.instance }}/"
+      - alert: LignumRevisionUnknown
+        expr: "lignum_condition{code=\"RevisionUnknown\"} == 1"
+        labels:
+          severity: warning
+        annotations:
+          summary: "The rollup's contracts are newer than this version of lignum, which cannot check the rewards that they pay."
+          description: "Update lignum, and restart the node: see docs/start/upgrading.md."
+          runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumSuccessorNamed
         expr: "lignum_condition{code=\"SuccessorNamed\"} == 1"
         labels:

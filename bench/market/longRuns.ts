@@ -17,9 +17,9 @@ const quiet: Chain = { ...sampleChain, traffic: { blockTime: 2_000, gas: [1e6] }
 
 /** With the most gas that a day may take, in millions. */
 export const chains = {
-  "sample": { chain: sampleChain, mostGas: 215 },
-  "quiet, 1 h": { chain: quiet, mostGas: 90 },
-  "quiet, 12 h": { chain: { ...quiet, settleWithin: "12 hours" }, mostGas: 35 }
+  "sample": { chain: sampleChain, mostGas: 150 },
+  "quiet, 1 h": { chain: quiet, mostGas: 61 },
+  "quiet, 12 h": { chain: { ...quiet, settleWithin: "12 hours" }, mostGas: 30 }
 } satisfies Record<string, { chain: Chain; mostGas: number }>
 
 const day: Surroundings = { hours: 24, baseFee: 1, demand: { spread: 0.3 }, machines: thrifty }

@@ -1,10 +1,11 @@
 /**
  * Reads how much gas the rollup's newest updates and checkpoints have used, for quotes and budgets.
  */
-import { getAbiItem, type Hash, isAddressEqual, type PublicClient } from "viem"
+import { getAbiItem, type Hash, isAddressEqual, parseEventLogs, type PublicClient } from "viem"
+import { creditKinds } from "../../domain/contracts/Rewards.ts"
 import { type GasSamples, noSamples, samplesWanted } from "../../domain/fees/MeasuredGas.ts"
 import type { Address } from "../../domain/Hash.ts"
-import { checkpointRegistryAbi, stateUpdateAbi } from "./contracts/abi.ts"
+import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "./contracts/abi.ts"
 import { hasAny, type LogRange, newestLogs } from "./logs/Pages.ts"
 import { activeStateUpdate } from "./contracts/Getters.ts"
 
@@ -32,8 +33,8 @@ const sample = async <Log extends Logged>(
   const logs = await newestLogs(logsIn, search)
   const samples = await Promise.all(
     logs.slice(-samplesWanted).map(async (log) => {
-      const { gasUsed: gas, to } = await client.getTransactionReceipt({ hash: log.transactionHash })
-      return to !== null && isAddressEqual(to, log.address) && gas > 0n ? [{ log, gas }] : []
+      const { gasUsed: gas, logs: emitted, to } = await client.getTransactionReceipt({ hash: log.transactionHash })
+      return to !== null && isAddressEqual(to, log.address) && gas > 0n ? [{ log, gas, emitted }] : []
     })
   )
   return samples.flat()
@@ -48,6 +49,8 @@ export interface RecentUpdate {
   readonly gas: bigint
   readonly blocks: number
   readonly system: number
+  /** Its merge credits (RW-3). */
+  readonly credits: number
   /** The number of its last block, and the id of the checkpoint that continues that block. */
   readonly end: number
   readonly checkpoint: Hash
@@ -56,8 +59,10 @@ export interface RecentUpdate {
 const updatesIn = async (client: PublicClient, registry: Address, span: LogRange): Promise<Array<RecentUpdate>> => {
   const filter = { address: await activeStateUpdate(client, { registry }), event: updated, strict: true } as const
   const samples = await sample(client, span, (range) => client.getLogs({ ...filter, ...range }))
-  return samples.map(({ gas, log: { args: { checkpointId, fromNumber, system, toNumber } } }) => {
-    return { gas, blocks: Number(toNumber - fromNumber), system, end: Number(toNumber), checkpoint: checkpointId }
+  return samples.map(({ emitted, gas, log: { args: { checkpointId: checkpoint, fromNumber, system, toNumber } } }) => {
+    const credited = parseEventLogs({ abi: rewardVaultAbi, eventName: "Credited", logs: emitted })
+    const credits = credited.filter(({ args }) => creditKinds[args.kind] === "merge").length
+    return { gas, blocks: Number(toNumber - fromNumber), system, credits, end: Number(toNumber), checkpoint }
   })
 }
 

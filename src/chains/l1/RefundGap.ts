@@ -8,12 +8,15 @@ import type { Deployment } from "./contracts/Deployment.ts"
 import { attempt, type DeploymentFailed } from "./contracts/DeploymentFailed.ts"
 import { rulesInOffice } from "./contracts/MarketCheck.ts"
 import { keysOn } from "./contracts/Objections.ts"
+import { revisionOf } from "./contracts/Revisions.ts"
 import { readLine } from "./contracts/Successors.ts"
 import { readFork } from "./PresentFork.ts"
 import { readRecentUpdates } from "./RecentGas.ts"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import { raisesRefund } from "../../domain/conditions/Watching.ts"
 import { hasFund, type MarketRules, refundFigures, refundGas } from "../../domain/contracts/MarketRules.ts"
+import { refundedCredits } from "../../domain/contracts/MergeCredits.ts"
+import { defaultShares } from "../../domain/contracts/Rewards.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
 import { samplesWanted } from "../../domain/fees/MeasuredGas.ts"
 import { areReceiptsShort, fullUpdate, isKnown, isShort } from "../../domain/fees/RefundCover.ts"
@@ -34,13 +37,17 @@ export interface GapOptions extends Pick<RefundFacts, "checkpointInterval"> {
 
 const builtIn: ReadonlyArray<StatedVerifier> = Object.values(builtInSystems).map((system) => ({ system }))
 
-const readReceipts = async ({ client, deployment }: GapOptions, rules: MarketRules): Promise<RefundFacts["receipts"]> => {
+const readReceipts = async (options: GapOptions, rules: MarketRules, revision: number): Promise<RefundFacts["receipts"]> => {
+  const { client, deployment } = options
   const registry = { address: deployment.registry, abi: checkpointRegistryAbi } as const
   const updates = await readRecentUpdates(client, deployment.registry, deployment.block)
-  return Promise.all(updates.map(async ({ blocks, checkpoint, end, gas, system }) => {
+  return Promise.all(updates.map(async ({ blocks, checkpoint, credits: all, end, gas, system }) => {
     const { number } = await client.readContract({ ...registry, functionName: "record", args: [checkpoint] })
+    // Credits in a receipt show that the pots had money and a merge share.
+    const credits = refundedCredits({ market: rules, shares: defaultShares }, { blocks, credits: all }, revision)
+    const proof = { system, credits, distance: Number(number) - end }
     // A small update that comes early gets less on purpose, so each counts as if it had come late.
-    return { verifier: system, gas, refund: refundGas(rules, blocks, maxUint64, { system, distance: Number(number) - end }) }
+    return { verifier: system, gas, refund: refundGas(rules, blocks, maxUint64, proof) }
   }))
 }
 
@@ -67,7 +74,9 @@ export const readRefundFacts = (options: GapOptions): Effect.Effect<RefundFacts 
     const rules = await rulesInOffice(client, { ...deployment, stateUpdate })
     if (isWoundDown || !hasFund({ market: rules })) return undefined
     const verifiers = await readVerifiers(options, rules, stateUpdate)
-    return { rules, checkpointInterval, verifiers, fork: await readFork(client), receipts: await readReceipts(options, rules) }
+    const revision = await revisionOf(client, stateUpdate)
+    const receipts = await readReceipts(options, rules, revision)
+    return { rules, revision, checkpointInterval, verifiers, fork: await readFork(client), receipts }
   })
 
 type Warning = { readonly problem: string; readonly cure: string } | undefined

@@ -17,6 +17,8 @@ export interface DailyLoad {
   readonly checkpoints: number
   readonly updates: number
   readonly proverGas: number
+  /** The merge credits of an update that the fund refunds beside its blocks (RW-11). Default: 0. */
+  readonly credits?: number
 }
 
 export interface DailyCost {
@@ -42,12 +44,12 @@ const million = 1_000_000
 const times = (amount: bigint, count: number): bigint => amount * BigInt(Math.round(count * million)) / BigInt(million)
 
 export const dailyCost = (load: DailyLoad, terms: CostTerms, { baseFee, priorityFee }: GasMarket): DailyCost => {
-  const { blocks, checkpoints, updates } = load
+  const { blocks, checkpoints, credits, updates } = load
   const rules = averaged(terms.rules, terms.checkpointInterval)
   const proverFees = times(terms.price, load.proverGas)
   const topUps = times(topUpDue(rules, times(terms.price, load.proverGas / blocks)), blocks)
   // Provers send a partial update only once the fund refunds it in full.
-  const refund = refundDue(rules, Math.round(blocks / updates), baseFee, BigInt(rules.updateInterval))
+  const refund = refundDue(rules, Math.round(blocks / updates), baseFee, BigInt(rules.updateInterval), { credits })
   const refunds = times(refund, updates)
 
   const postingGas = forkGas[terms.fork].posting

@@ -7,10 +7,11 @@
 import { Effect } from "effect"
 import type { SystemLimits } from "../BuiltInSystems.ts"
 import { type MarketRules, refundGas } from "../contracts/MarketRules.ts"
+import { presentRevision } from "../contracts/Revision.ts"
 import { isMeasured } from "./CallGas.ts"
 import type { L1Fork } from "./ForkGas.ts"
 import { samplesWanted } from "./MeasuredGas.ts"
-import { gasOfUpdate, type GasTerms, knownGas, type UpdateGas, worstShape } from "./ReceiptGas.ts"
+import { gasOfUpdate, type GasTerms, knownGas, underRevision, type UpdateGas, worstShape } from "./ReceiptGas.ts"
 
 /** An update's gas, and the gas that the fund refunds for it. */
 export interface Cover {
@@ -30,6 +31,8 @@ export interface Verifier extends Pick<GasTerms, "verifierGas"> {
 
 export interface RefundFacts {
   readonly rules: MarketRules
+  /** Of the state update. Default: the present one. */
+  readonly revision?: number
   readonly fork: L1Fork
   /** Default: every update ends at the next checkpoint. */
   readonly checkpointInterval?: number | undefined
@@ -52,12 +55,13 @@ export const areReceiptsShort = ({ receipts }: RefundFacts): boolean => receipts
 
 /** The costliest full update, by a trial's gas or else by the fork's table. */
 export const fullUpdate = (facts: RefundFacts, { id, system, verifierGas }: Verifier, measured?: UpdateGas): Gap => {
-  const { checkpointInterval, fork, rules } = facts
+  const { checkpointInterval, fork, revision = presentRevision, rules } = facts
   const blocks = Math.min(rules.updateBlocks, system.maxBlocks)
   const shape = worstShape(blocks, checkpointInterval ?? blocks)
+  const present = measured ?? knownGas(system, { ...rules, verifierGas }, fork)
   return {
     evidence: measured === undefined ? "table" : "trial",
-    gas: gasOfUpdate(measured ?? knownGas(system, { ...rules, verifierGas }, fork), shape),
+    gas: gasOfUpdate(underRevision(present, system, fork, revision), shape),
     refund: refundGas(rules, blocks, 0n, { system: id, distance: shape.headers })
   }
 }

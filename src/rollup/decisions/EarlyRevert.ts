@@ -5,9 +5,11 @@ import { Effect, Struct } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import type { L1StepFailed } from "../../chains/l1/account/AccountSteps.ts"
 import { readAt, readOne, registryGetters, stateUpdateGetters } from "../../chains/l1/contracts/Getters.ts"
+import { revisionOf } from "../../chains/l1/contracts/Revisions.ts"
 import { resumeOf } from "../../chains/l1/contracts/Successors.ts"
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { unitOf } from "../../domain/BatchWords.ts"
+import { can } from "../../domain/contracts/Revision.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import { plannedWait } from "../../domain/source/PlannedWait.ts"
 import { spanText } from "../../domain/SpanText.ts"
@@ -28,18 +30,17 @@ export interface Unsettled {
 
 type Step<A> = Effect.fn.Return<A, DecisionRefused | L1StepFailed, L1Client>
 
-const firstRevision = 5
-
 export const readUnsettled = ({ address, blockNumber, inOffice }: Registry): Effect.Effect<Unsettled, L1StepFailed, L1Client> =>
   readL1("reading the unsettled checkpoints", async (client) => {
     const registry = registryGetters({ registry: address })
     const update = stateUpdateGetters(inOffice)
     const read = await readAt(client, blockNumber, {
       ...Struct.pick(registry, ["generation", "headId"]),
-      ...Struct.pick(update, ["tip", "idleSince", "revertDueAt", "turnLength", "proofDeadline", "revision"])
+      ...Struct.pick(update, ["tip", "idleSince", "revertDueAt", "turnLength", "proofDeadline"])
     })
     return {
-      ...Struct.pick(read, ["generation", "revision"]),
+      generation: read.generation,
+      revision: await revisionOf(client, inOffice),
       tip: read.tip.number,
       head: (await readOne(client, blockNumber, registry.record(read.headId))).number,
       idleSince: Number(read.idleSince),
@@ -69,7 +70,7 @@ const obstacle = ({ governor }: Registry, unsettled: Unsettled, unit: string): s
     ? ""
     : `. A prover's node announces a revert after ${timeOf(idleSince + proofDeadline)}, unless an update comes first`
   if (governor === zeroAddress) return `only a governor can revert early, and the rollup was deployed without one${usual}`
-  if (revision < firstRevision) return `the rollup's contracts have no early revert yet, and get it with the next upgrade${usual}`
+  if (!can(revision, "revertsEarly")) return `the rollup's contracts have no early revert yet, and get it with the next upgrade${usual}`
   if (head <= tip) return `L1 has no checkpoint after the settled ${unit} ${tip}, so there is nothing to revert`
   if (idleSince === 0) return "every verifier is switched off, and L1 reverts nothing until an upgrade is installed"
   return revertDueAt === 0 ? undefined : `a revert is announced already, and is due at ${timeOf(revertDueAt)}`

@@ -5,6 +5,7 @@
 import { Duration } from "effect"
 import { ProverPrice } from "../../domain/Amount.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { refundedCredits } from "../../domain/contracts/MergeCredits.ts"
 import { ether } from "../../domain/Ether.ts"
 import { callGasOf } from "../../domain/fees/CallGas.ts"
 import { type CostTerms, type DailyCost, dailyCost, type DailyLoad } from "../../domain/fees/DailyCost.ts"
@@ -70,7 +71,14 @@ export const changedBy = (plan: Plan, change: TermChange | undefined): Plan => {
   return { first: plan.terms, ...plan, schedule, terms: { ...plan.terms, blockGas, blockTime, price } }
 }
 
-export const loadOf = ({ terms, workload }: Plan): DailyLoad => {
+/** The refunded merge credits of an update whose merges are shared among provers. */
+export const sharedCredits = ({ gas, terms, workload }: Plan, blocks: number): number => {
+  const credits = (workload?.gas ?? gas)?.credit === undefined ? 0 : Math.round(blocks) - 1
+  return refundedCredits(terms.parameters, { blocks: Math.round(blocks), credits })
+}
+
+export const loadOf = (plan: Plan): DailyLoad => {
+  const { terms, workload } = plan
   const usual = workload && forecast(workload, sizesOf(terms))
   const { gas, time } = usual?.batch ?? { gas: terms.blockGas / 2, time: Duration.toMillis(terms.blockTime) }
   const blocks = day / time
@@ -80,7 +88,10 @@ export const loadOf = ({ terms, workload }: Plan): DailyLoad => {
   const checkpoints = blocks / Math.min(inTime, checkpointInterval)
   const full = usual?.updatesADay ?? blocks / blocksPerUpdate
   const small = Math.min(checkpoints, day / patienceOf(terms))
-  return { blocks, checkpoints, updates: inTime < blocksPerUpdate ? Math.max(small, full) : full, proverGas: blocks * gas }
+  const updates = inTime < blocksPerUpdate ? Math.max(small, full) : full
+  // A leader merges its run alone.
+  const credits = rulesOf(terms.parameters).leadTime ? 0 : sharedCredits(plan, blocks / updates)
+  return { blocks, checkpoints, updates, credits, proverGas: blocks * gas }
 }
 
 export const costTermsOf = ({ fork = newestFork, terms: { checkpointInterval, parameters, price } }: Plan): CostTerms => {

@@ -11,7 +11,7 @@ import { gasText } from "../../domain/Gas.ts"
 import type { Fact } from "../config/Fact.ts"
 import type { RollupTerms } from "../config/RollupTerms.ts"
 import { countsCalls } from "../sources/RateCap.ts"
-import { costTermsOf, loadOf, type Plan } from "./Forecast.ts"
+import { costTermsOf, loadOf, type Plan, sharedCredits } from "./Forecast.ts"
 
 const highestVote = ({ parameters, price }: RollupTerms): bigint => {
   return min(price.floor * BigInt(parameters.signalMax) / signalOne, price.ceiling ?? highestPrice)
@@ -27,7 +27,8 @@ const worstDay = (plan: Plan, price: bigint): Fact => {
   // Batches that cannot settle within the day are refunded later.
   const updates = Math.max(load.updates, load.blocks / terms.settling.blocksPerUpdate)
   const baseFee = rulesOf(terms.parameters).refundMaxBaseFee
-  const { total } = dailyCost({ ...load, updates }, { ...costTermsOf(plan), price }, { ...gasPrice, baseFee })
+  const worst = { ...load, updates, credits: sharedCredits(plan, load.blocks / updates) }
+  const { total } = dailyCost(worst, { ...costTermsOf(plan), price }, { ...gasPrice, baseFee })
   const blocks = `full blocks of ${gasText(gasLimit)}${factor > 1 ? `, times ${factor} by the schedule` : ""}`
   const unbounded = counters.filter((counter) => !countsCalls(counter))
   const extra = unbounded.length === 0 ? "" : `. Surcharges for ${unbounded.join(", ")} come on top`

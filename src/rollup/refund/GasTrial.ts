@@ -138,7 +138,7 @@ const runTrial = async (client: PublicClient, options: TrialOptions, system: Sys
 const trialOn = (options: TrialOptions, system: SystemLimits): Effect.Effect<Trial, DeploymentFailed, L1Client> =>
   Effect.flatMap(l1Reader, (client) => attempt("measuring an update's gas", () => runTrial(client, options, system)))
 
-/** The gas of updates with the stand-in of a proof system. */
+/** The gas of updates with the stand-in of a proof system, and with one merger. */
 export const measureGas = (
   options: TrialOptions,
   system: SystemLimits,

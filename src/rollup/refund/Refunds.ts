@@ -9,7 +9,7 @@ import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts
 import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { amsterdamDayOn, forkGas, type L1Fork } from "../../domain/fees/ForkGas.ts"
 import { expectedGas, gasOfUpdate, type GasTerms, statedGas, type UpdateGas } from "../../domain/fees/ReceiptGas.ts"
-import { withProofGas } from "../../domain/fees/ReceiptGas.ts"
+import { withProofGas, withUnrefundedCredits } from "../../domain/fees/ReceiptGas.ts"
 import type { Trial } from "../../domain/fees/RefundCover.ts"
 import { refundFor } from "../../domain/fees/RefundSizing.ts"
 import { gasCap } from "../../domain/outbox/TransactionSize.ts"
@@ -49,6 +49,12 @@ const isPlausible = (measured: UpdateGas, known: UpdateGas): boolean =>
     return gasOf(measured) <= mostDeviation * gasOf(known) && gasOf(known) <= mostDeviation * gasOf(measured)
   })
 
+/** The stand-in for merged proofs is UltraHonk's verifier, whose tree takes more gas than that of `WorkVerifier`. */
+const withMerges = (measured: UpdateGas, { id, merges }: SystemLimits, fork: L1Fork): UpdateGas => {
+  const { mergeCredit: credit, plainTree } = forkGas[fork]
+  return merges ? { ...measured, credit, block: measured.block - (id === "ultrahonk" ? 0n : plainTree) } : measured
+}
+
 /** What L1 charges now for updates with a proof system. */
 const gasOnL1 = Effect.fnUntraced(function*(
   options: RefundOptions,
@@ -56,7 +62,7 @@ const gasOnL1 = Effect.fnUntraced(function*(
   fork: L1Fork
 ): Effect.fn.Return<UpdateGas, DeploymentFailed> {
   const measured = yield* measureGas(options, system, options.checkpointInterval)
-  const gas = withProofGas(measured, system, fork, options)
+  const gas = withProofGas(withMerges(measured, system, fork), system, fork, options)
   const reason = `its result differs from Ethereum's gas by more than a factor of ${mostDeviation}`
   yield* expect("measuring an update's gas", isPlausible(gas, tableOf(options, system, fork)), reason)
   return gas
@@ -95,8 +101,9 @@ const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean
     const warning = statedGasWarning({ ...rulesOf(parameters), gas: stated, verifierGas }, pace, fork)
     return Effect.succeed({ figures, origin: "as market.gas states", ...warning && { warning } })
   }
+  const figuresFor = (gas: UpdateGas): RefundGas => refundFor(withUnrefundedCredits(gas, parameters), pace)
   const assumed = (like: SystemLimits, warning?: string): Refund => {
-    return { figures: refundFor(tableOf(options, like, fork), pace), origin: "assumed", fork, ...warning && { warning } }
+    return { figures: figuresFor(tableOf(options, like, fork)), origin: "assumed", fork, ...warning && { warning } }
   }
   if (!isKnown) {
     const first = options.systems[0]!
@@ -105,7 +112,7 @@ const refundOf = (options: RefundOptions, system: SystemLimits, isFirst: boolean
   }
   if (fork !== present) return Effect.succeed(assumed(system))
   return Effect.match(gasOnL1(options, system, fork), {
-    onSuccess: (gas): Refund => ({ figures: refundFor(gas, pace), origin: "measured on L1", fork }),
+    onSuccess: (gas): Refund => ({ figures: figuresFor(gas), origin: "measured on L1", fork }),
     onFailure: ({ reason }) => {
       const warning = `L1's provider cannot measure the gas of ${system.id} with eth_simulateV1 (${reason}). ` +
         `The refund assumes the gas costs of Ethereum's fork ${fork}. ` +

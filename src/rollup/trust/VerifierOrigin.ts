@@ -31,6 +31,16 @@ export interface VerifierOrigin {
   readonly isMock: boolean
 }
 
+/** Whether a creation code that an earlier version compiled from a folder passes a test. */
+const someEarlier = async (folder: VerifierCode, test: (code: Hex) => boolean | Promise<boolean>): Promise<boolean> => {
+  for (const compiling of folder.earlierCodes ?? []) {
+    // The folder may need something that the earlier contracts lack.
+    const code = await Effect.runPromise(Effect.orElseSucceed(compiling, () => undefined))
+    if (code !== undefined && await test(code)) return true
+  }
+  return false
+}
+
 /** The key folder whose verifier a transaction with this data creates. */
 export const folderOf = async (
   { build, built }: Pick<Reader, "build" | "built">,
@@ -43,7 +53,7 @@ export const folderOf = async (
   const present = candidates.find(({ contracts }) => contracts.at(-1)!.data(build, inner) === data)
   if (present !== undefined) return present
   for (const folder of candidates) {
-    if (folder.earlierCode !== undefined && await Effect.runPromise(folder.earlierCode) === data) return folder
+    if (await someEarlier(folder, (code) => code === data)) return folder
   }
   return undefined
 }
@@ -54,8 +64,11 @@ const unlessRefused = <A>(call: Promise<A>): Promise<A | undefined> =>
 
 /** Runs a folder's creation code. Immutable values may differ from those on L1, but the size of the code cannot. */
 const hasOtherSize = async ({ build, client }: Reader, folder: VerifierCode, address: Address): Promise<boolean> => {
-  const created = await unlessRefused(client.call({ data: folder.contracts.at(-1)!.data(build, address) }))
-  return created?.data !== undefined && created.data.length !== (await client.getCode({ address }))?.length
+  const sizeOf = async (data: Hex) => (await unlessRefused(client.call({ data })))?.data?.length
+  const present = await sizeOf(folder.contracts.at(-1)!.data(build, address))
+  if (present === undefined) return false
+  const size = (await client.getCode({ address }))?.length
+  return present !== size && !await someEarlier(folder, async (code) => await sizeOf(code) === size)
 }
 
 /** @param data that of the transaction which created the verifier, if it was found */

@@ -87,7 +87,9 @@ describe("RW-2, RW-3: the split", () => {
   it("RW-3: a merge share that is too small to divide is the reserve's", () => {
     const scenario = rich()
     scenario.checkpoint(1)
-    const emitted = scenario.submit(scenario.updateTo(1, undefined, { system: 2, mergers: Array(16).fill(prover(5)), leaves: leaves(1, 1, prover(1), 100n) }))
+    const emitted = scenario.submit(
+      scenario.updateTo(1, undefined, { system: 2, mergers: [...Array(15).fill(prover(5)), prover(6)], leaves: leaves(1, 1, prover(1), 100n) })
+    )
     assert.deepEqual(only(emitted, "Credited").map(({ kind }) => kind), ["leaf", "submission"])
     assert.strictEqual(scenario.state.vault.protocolReserve, 20n)
   })

@@ -29,6 +29,7 @@ const inRunbook = new Set([
   "SigningRecordIncomplete",
   "SourceRestarted",
   "SuccessorNamed",
+  "RevisionUnknown",
   "SuccessorPending"
 ])
 

@@ -2,7 +2,8 @@
  * Weakens sources one constraint or check at a time and demands that a test notices:
  * `npm run -s mutants -- KIND [--share N] [--seed N] [--only TEXT] [--json]`.
  *
- * --share takes so many mutants, drawn by the seed, instead of all. --only takes those whose name has the text. Progress goes to stderr, and
+ * --share takes so many mutants, drawn by the seed, instead of all. --only takes those whose name has the text,
+ * or one of several texts between `|`. Progress goes to stderr, and
  * with --json the last line of stdout is one JSON object. Ends with 0 when no mutant survived, with 1 when one did, and with 2 when it was
  * called wrongly.
  */
@@ -43,7 +44,8 @@ if (kind === undefined || more.length > 0) usage(name === undefined ? "which kin
 else {
   const share = values.share === undefined ? Number.POSITIVE_INFINITY : Number(values.share)
   if (!(share >= 1)) usage(`--share takes a whole number from 1 on, not "${values.share}"`)
-  const chosen = shareOf(kind.mutants().filter((mutant) => mutant.name.includes(values.only)), share, values.seed)
+  const named = kind.mutants().filter(({ name }) => values.only.split("|").some((text) => name.includes(text)))
+  const chosen = shareOf(named, share, values.seed)
   if (chosen.length === 0) usage(`no mutant's name has "${values.only}"`)
   const survivors = await survivorsOf(kind, chosen, (line) => process.stderr.write(`${line}\n`))
   process.stdout.write(`${chosen.length} mutants, ${survivors.length} survived\n`)

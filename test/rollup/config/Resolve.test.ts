@@ -48,7 +48,7 @@ describe("a new rollup", () => {
         fork: "Amsterdam",
         ledRuns: true,
         patience: Duration.minutes(14),
-        leaderProofTime: Duration.seconds(161),
+        leaderProofTime: Duration.seconds(193),
         signalIdle: Duration.minutes(38)
       }
     })

@@ -5,7 +5,7 @@ import { JoinFile } from "../../../src/chains/JoinFile.ts"
 import { checkpointRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import { RollupView } from "../../../src/chains/l1/RollupView.ts"
-import { askParameters, parametersOfDeed } from "../../../src/chains/l1/RulesInOffice.ts"
+import { askParameters, rulesOfDeed } from "../../../src/chains/l1/RulesInOffice.ts"
 import { Checkpoint, encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { certifyDigest } from "../../../src/domain/QuorumCertificate.ts"
 import { contractsCheck } from "../../../src/prover/checks/L1Checks.ts"
@@ -68,7 +68,9 @@ export const parametersSeenWith = (url, json, predecessors) => {
   const deployment = Schema.decodeSync(JoinFile)(json)
   return Effect.gen(function*() {
     const node = [yield* L1, yield* (yield* RollupView).present, deployment.rollup.parameters]
-    const [parameters] = predecessors === undefined ? [yield* askParameters(...node)] : yield* parametersOfDeed(...node, { update: { predecessors } })
+    const parameters = predecessors === undefined
+      ? yield* askParameters(...node)
+      : (yield* rulesOfDeed(...node, { update: { predecessors } }))[0].parameters
     return Schema.encodeSync(JoinFile.fields.rollup.fields.parameters)(parameters)
   }).pipe(Effect.provide(layerView({ deployment, url }, account)), Effect.runPromise)
 }

@@ -25,7 +25,7 @@ describe("what `configure` prints of the cap", () => {
     expect(setting.terms.blockGas).toBe(evmWitnessCap)
     expect(factsOf(setting)).toEqual([
       expect.stringMatching(/^batch cap 95 million gas .*`maxBlockGas`/),
-      expect.stringMatching(/costs a day 0\.\d+ ETH for [\d.]+ million gas more on L1 than batches of 590 million gas/),
+      expect.stringMatching(/costs a day 0\.\d+ ETH for [\d.]+ million gas more on L1 than batches of 1 billion gas/),
       expect.stringMatching(/prevents \d+ h .* instead of (1 h )?\d+ min/)
     ])
   })
@@ -66,14 +66,14 @@ describe("a rollup with led runs that lowers `blockGas` after its deployment", (
   const deployed = chainOf(15e6, { ...uncapped, hasShortRuns: true })
   const lowered = (blockGas) => marketOf(trial(deployed, { hours: 2, baseFee: 1, provers: deployed.scenario.provers, terms: { blockGas } }))
 
-  it.each([[evmWitnessCap, true], [50e6, false]])("keeps up at %d as the forecast says", async (blockGas, keepsUp) => {
+  it.each([[50e6, true], [25e6, false]])("keeps up at %d as the forecast says", async (blockGas, keepsUp) => {
     const market = lowered(blockGas)
     const { longestWait } = await Effect.runPromise(pureEngine(market))
     expect([Number.isFinite(market.sizing.usual.wait), longestWait < 15 * 60]).toEqual([keepsUp, keepsUp])
   })
 
   it("learns that it then needs several provers, and no derived sizes do", () => {
-    const { sizing, terms, workload } = lowered(evmWitnessCap)
+    const { sizing, terms, workload } = lowered(50e6)
     expect(sizing.problems[0]).toContain("only while several provers lead runs")
     expect(deriveSizes(workload, hour, sizesOf(terms))).toBeUndefined()
     expect(forecast(workload, deriveSizes(workload, hour), 2).needsRivals).toBe(false)

@@ -246,11 +246,12 @@ const publicNames = (sources: Sources): (name: string) => string => {
 /**
  * Like {@link compileContract}, and also returns the compiler's input.
  *
- * @param instead other texts for some of the imported files
+ * @param instead other texts for some of the imported files, by the ends of their names
  */
 export const compileSource = Effect.fnUntraced(function*(given: string, instead: Readonly<Record<string, string>> = {}) {
   const collected = yield* attempt(() => collectSources([given]))
-  const found = Record.map(collected, ({ content }, name) => ({ content: instead[name] ?? content }))
+  const otherText = (name: string) => Object.entries(instead).find(([end]) => `/${name}`.endsWith(`/${end}`))?.[1]
+  const found = Record.map(collected, ({ content }, name) => ({ content: otherText(name) ?? content }))
   const publicName = publicNames(found)
   const file = publicName(given)
   const sources = Record.mapKeys(found, publicName)

@@ -9,7 +9,7 @@ import { parseAbi, type PublicClient } from "viem"
 import { type Address, zeroAddress } from "../../../domain/Hash.ts"
 import { stateUpdateAbi } from "./abi.ts"
 import type { Deployment } from "./Deployment.ts"
-import { hasView, isFromThirdRevision } from "./MarketCheck.ts"
+import { hasView } from "./Revisions.ts"
 import { activeStateUpdate, predecessorsOf, readAt, readEach, readOne, registryGetters, stateUpdateGetters } from "./Getters.ts"
 
 export const windDownAbi = parseAbi([
@@ -65,7 +65,7 @@ export const verifierIn = (client: PublicClient, address: Address, system: numbe
  * third revision and does not tell.
  */
 export const resumeOf = async (client: PublicClient, address: Address): Promise<number | undefined> => {
-  if (!await isFromThirdRevision(client, address)) return undefined
+  if (!await hasView(client, address, "resumeAt")) return undefined
   // A successor's code can be anything. If it refuses the call, that must not blind a watcher.
   const contracts = [{ address, abi: stateUpdateAbi, functionName: "resumeAt" }] as const
   const [{ result }] = await client.multicall({ contracts, deployless: true, allowFailure: true, batchSize: 0 })

@@ -10,6 +10,7 @@ import type { Turn } from "../../../domain/settling/Turn.ts"
 import { groth16BatchVerifierAbi, stateUpdateAbi as abi } from "../contracts/abi.ts"
 import { rulesInOffice } from "../contracts/MarketCheck.ts"
 import { readParameters } from "../contracts/OfficeParameters.ts"
+import { revisionOf } from "../contracts/Revisions.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
 import type { Office } from "../Office.ts"
 import { type BlockTag, nextTurn } from "../PendingBlock.ts"
@@ -84,6 +85,16 @@ export const makeDeployedParameters = (
       (yield* ask("StateUpdate's parameters", () => readParameters(client, { stateUpdate, vault }, configured)))
     known.set(stateUpdate, parameters)
     return parameters
+  })
+}
+
+export const makeRevision = (client: PublicClient, office: Office): NonNullable<L1["Service"]["revision"]> => {
+  const known = new Map<Address, number>()
+  return Effect.fnUntraced(function*(which) {
+    const address = typeof which === "number" ? yield* office.after(which) : which
+    const revision = known.get(address) ?? (yield* ask("StateUpdate.revision", () => revisionOf(client, address)))
+    known.set(address, revision)
+    return revision
   })
 }
 

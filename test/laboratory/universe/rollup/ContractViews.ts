@@ -59,7 +59,7 @@ const stateUpdateViews = (blocks: Blocks, address, successors) => {
   return {
     ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, () => value])),
     designation: () => designations.indexOf(parameters.designation),
-    revision: () => 6,
+    revision: () => 7,
     idleSince: () => idleClock(blocks.at(-1).state).since,
     revertDueAt: () => revertDueAt(tip, parameters),
     claimed: () => [claimed.fees, claimed.gas],

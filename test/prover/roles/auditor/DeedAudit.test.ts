@@ -14,17 +14,18 @@ const expected = [
 ]
 
 /** The differences that the auditor finds if L1 paid these mergers, and the blocks from `first` on. */
-const audit = (first, paid) => {
+const audit = (first, paid, revision) => {
   const found = { checkpoints: [], baseFee: 0n, unallocated: 10n ** 19n, protocolReserve: 0n }
   const facts = { ...found, submitter: account, terms: raceTerms, blocks: blocks.slice(first - 1), settledAt: 1n }
   const credits = updateCredits(parameters, { ...facts, mergers: paid })
   const deed = { at: { timestamp: 1n }, update: { ...found, first, holder: null, bounty: 0n }, credits }
-  return auditDeed({ account, parameters }, deed, expected)
+  return auditDeed({ account, parameters, revision }, deed, expected)
 }
 
-it("RW-3: after an overlap, the auditor takes the merge credits of either revision, and no others", () => {
+it("RW-3: after an overlap, the auditor takes the merge credits of the contract's revision, and no others", () => {
   assert.isEmpty(audit(3, [late, account]))
-  assert.isEmpty(audit(3, mergers))
+  assert.isEmpty(audit(3, mergers, 1))
+  assert.isNotEmpty(audit(3, mergers, 2))
   assert.isNotEmpty(audit(3, [early, late]))
   assert.isNotEmpty(audit(1, [late, account]))
 })
