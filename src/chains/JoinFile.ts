@@ -16,6 +16,7 @@ import { Mebibytes } from "../platform/config/TypedValues.ts"
 import { Deployment } from "./l1/contracts/Deployment.ts"
 import { urlsOf } from "./l1/Providers.ts"
 import { urlCause } from "../domain/HostAndPort.ts"
+import { confineNamesIn } from "./link/Origin.ts"
 import { PeerText } from "./PeerText.ts"
 
 const natural = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
@@ -117,18 +118,23 @@ export class JoinFile extends Schema.Class<JoinFile>("lignum/JoinFile")({
   })
 }) {}
 
+type Identity = Pick<JoinFile, "chainId" | "genesis" | "registry">
+
+export const isSameRollup = (one: Identity, other: Identity): boolean =>
+  one.chainId === other.chainId && one.genesis === other.genesis && one.registry === other.registry
+
 /** Writes a `join.json`. */
 export const writeJoinFile = Effect.fn("writeJoinFile")(function*(path: string, join: JoinFile) {
   yield* writeJson(path, yield* Effect.orDie(Schema.encodeEffect(JoinFile)(join)))
 })
 
-/** Reads a `join.json` without checking its fields. */
+/** Reads a `join.json` without checking its fields. The names in a link's copy are confined from then on. */
 export const readJoinDocument = (path: string) =>
   Effect.filterOrFail(
     readDocument(path, "lignum deploy --config rollup.json"),
     ({ json }) => valueAt(json, "blockGas") === undefined || valueAt(json, "registry") !== undefined,
     () => new ConfigurationUnusable({ path, reason: "it is a rollup's configuration. Name the join.json that `lignum deploy` wrote beside it" })
-  )
+  ).pipe(Effect.tap(({ json }) => confineNamesIn(path, json)))
 
 /** Reads a `join.json`. */
 export const readJoinFile = (path: string) => Effect.flatMap(readJoinDocument(path), (document) => decodeDocument(JoinFile, document))

@@ -5,6 +5,8 @@ import { Console, Effect, Option, Schedule, Schema, type Scope, Stream } from "e
 import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
 import { readJoinFile } from "../chains/JoinFile.ts"
+import { joinPathOf } from "../chains/link/Copy.ts"
+import { followLink } from "../chains/link/Follower.ts"
 import { RunningJoin } from "../chains/RunningJoin.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
 import { l1Flag } from "./support/urlFlags.ts"
@@ -87,20 +89,23 @@ export const watch = Command.make(
       return yield* new CannotWatch({ message: "--host and --host-name are for the page: add --port." })
     }
     yield* warnOfVariables("watch", ["LIGNUM_L1_URL"])
-    const join = yield* readJoinFile(given.join)
+    const named = l1 ?? (yield* l1Variable)
+    const path = yield* joinPathOf(given.join, named)
+    const join = yield* readJoinFile(path)
     const payer = Option.getOrUndefined(account)
-    const url = l1 ?? (yield* l1Variable) ?? join.l1.url
+    const url = named ?? join.l1.url
     if (url === undefined) return yield* new CannotWatch({ message: `${given.join} names no L1 provider: add --l1 URL, or set LIGNUM_L1_URL.` })
     const host = Option.getOrElse(given.host, () => "127.0.0.1")
-    const readTerms = yield* termsReader(termsBeside(given.join), join)
-    const settleWithin = yield* settleWithinBeside(given.join)
+    const readTerms = yield* termsReader(termsBeside(path), join)
+    const settleWithin = yield* settleWithinBeside(path)
     const isLive = !json && process.stdout.isTTY
     const run = Effect.gen(function*() {
       const terms = join.source && (yield* KnownTerms.follow(join.rollup, readTerms, { mayLag: true }))
       const unused = ["bootstrap", "payer"]
-      const running = once ? new RunningJoin(join) : yield* RunningJoin.follow(given.join, join, { unused })
-      if (!once) yield* followSettleWithin(given.join, settleWithin)
-      const config = besideOf(given.join)
+      const running = once ? new RunningJoin(join) : yield* RunningJoin.follow(path, join, { unused })
+      if (!once) yield* followLink(path, join, url)
+      if (!once) yield* followSettleWithin(path, settleWithin)
+      const config = besideOf(path)
       const options: WatchOptions = { program: "watch", config, join, payer, running, settleWithin, terms, url, hostNames: [host, ...hostNames] }
       if (once) return yield* Console.log((json ? statusJson : textOf)(yield* readOnce(options)))
       const { routes, status } = yield* startWatch(options)

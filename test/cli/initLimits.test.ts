@@ -29,7 +29,7 @@ const initWith = async (joinFile, providers, ...flags) => {
 const [one, two] = ["https://l1.example", "https://l1.example,https://other.example"]
 
 it("writes and prints the limits of a rollup with a fund, which a later join.json does not raise", async () => {
-  const { publish, read, stdout, written } = await initWith(withFund("100000000000"), two)
+  const { publish, read, stdout, written } = await initWith(withFund("100000000000"), two, "--log-level=debug")
   expect(written()).toEqual({ maxFeePerGas: "113 gwei", dailyBudget: "0.68 ETH", grossDailyBudget: "280 ETH", claimAtLeast: "0.17 ETH" })
   for (const [name, value] of Object.entries(written())) expect(stdout).toMatch(new RegExp(`settling.${name} +${value}\n`))
   expect(stdout).toMatch(/An update costs 0\.\d+ ETH for each gwei.*Amsterdam[^]*Only to go on settling in a spike of 100 gwei, keep 0\.85 ETH/)

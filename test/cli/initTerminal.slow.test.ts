@@ -9,24 +9,22 @@ const [enter, ctrlC] = ["\r", "\u0003"]
 const converse = (flags, answers) => inTerminal(`init --join join.json --l1 https://l1.example ${flags}`, answers)
 
 describe.skipIf(!hasScript)("lignum init in a terminal (needs the program `script`)", () => {
-  it("asks about the command and the cost of proving", async () => {
+  it("asks about the command and the password", async () => {
     enterOperatorFolder(commandManifest)
     const code = await converse("--highest-base-fee 100gwei", {
       "Do you trust it": `yes${enter}`,
-      "Your cost for each prover gas": `"2 gwei"${enter}`,
       "New password": enter
     })
     expect([code, newFiles()]).toEqual([0, ["l1.key", "prover.json"]])
     expect(writtenConfig()).toMatchObject({
       proving: { keys: ["keys"] },
-      flagging: { provingCost: "2000000000" },
       settling: { dailyBudget: "0.68 ETH", grossDailyBudget: "280 ETH" }
     })
   })
 
   it.each([
     ["Enter alone does not trust the command", "", { "Do you trust it": enter }],
-    ["Ctrl-C is no empty password", "--proving-keys keys --proving-cost 1gwei", { "New password": ctrlC }]
+    ["Ctrl-C is no empty password", "--proving-keys keys", { "New password": ctrlC }]
   ])("writes nothing, because %s", async (_, flags, answers) => {
     enterOperatorFolder(commandManifest)
     expect([await converse(flags, answers), newFiles()]).toEqual([2, []])

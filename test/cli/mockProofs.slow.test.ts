@@ -70,7 +70,7 @@ it.live("a mock deploys on Sepolia only with consent, and its warning outlasts a
     expect(accepted.text).not.toContain("will not start")
     expect(read("prover.json").proving).toEqual({ keys: ["mock"], developmentKeys: true })
     if (hasScript) {
-      const answers = { "Accept them on this testnet?": "yes\r", "Your cost": "\r", "New password": "\r" }
+      const answers = { "Accept them on this testnet?": "yes\r", "New password": "\r" }
       const flags = "--config asked.json --l1-key-file asked.key --daily-budget 1ETH --gross-daily-budget 2ETH"
       expect(await inTerminal(`${init} ${flags}`, answers)).toBe(0)
       expect(read("asked.json").proving.developmentKeys).toBe(true)

@@ -3,13 +3,13 @@ import { expect, it } from "vitest"
 import { fromNoun, lignum } from "../../src/cli/lignum.ts"
 import { runsUntilStopped } from "../../src/cli/support/stopping.ts"
 
-const daemons = ["devnet", "node", "post", "status", "validator run", "watch"]
+const daemons = ["devnet", "join", "node", "post", "status", "up", "validator run", "watch"]
 
 const withResult = `authorise, balance, check deployment, check ledger, check prover, check source, claim, config fields,
   config show, configure, crs fetch, decide, deploy, doctor, init, jobs forget, jobs list, jobs replay, jobs retry, jobs show,
   keys beacon, keys build, keys check, keys contribute, keys finish, keys start, keys verify, leave, locate, price,
   propose governor, propose hand-over, propose revert, propose switch-off, propose upgrade, propose wind-down,
-  prover-gas calibrate, quote, register, review, rewards, simulate, statement, terms change, terms show,
+  prover-gas calibrate, quote, register, review, rewards, simulate, statement, terms accept, terms change, terms show,
   updates explain, validator approve, validator certify, validator create, withdraw`.split(/,\s+/)
 
 const isDaemon = (line, isTerminal = true) => runsUntilStopped(fromNoun(line.split(" ")), isTerminal)

@@ -9,6 +9,7 @@ import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
 import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Duration, Effect, identity, Layer, Option, Schema, Stream, Struct } from "effect"
 import { HttpClient, HttpClientRequest, type HttpClientResponse } from "effect/http"
+import { lookup } from "../../platform/net/Confined.ts"
 import { limitAgeIn } from "../../platform/net/ConnectionAge.ts"
 import { proxyEnv } from "../../platform/net/GzipFetch.ts"
 import { createGunzip } from "node:zlib"
@@ -195,10 +196,10 @@ export const make = (url: string, change: (server: Ledger) => Ledger = identity)
  * Follows no redirects. Otherwise a ledger could make the node send requests to services in the operator's own network.
  * It avoids `fetch`, which ends the process by an assertion if a server closes the connection while the reader is busy.
  */
-export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttpOptions({ proxyEnv })
+export const layerHttp: Layer.Layer<HttpClient.HttpClient> = NodeHttpClient.layerNodeHttpOptions({ proxyEnv, lookup })
 
 const keptAgents = Effect.tap(
-  NodeHttpClient.makeAgent({ proxyEnv, keepAlive: true }),
+  NodeHttpClient.makeAgent({ proxyEnv, lookup, keepAlive: true }),
   ({ http, https }) => Effect.sync(() => [http, https].forEach(limitAgeIn))
 )
 

@@ -6,6 +6,7 @@ import { Command, Flag } from "effect/cli"
 import { existsSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 import { HttpUrls, readJoinFile } from "../../chains/JoinFile.ts"
+import { joinPathOf } from "../../chains/link/Copy.ts"
 import { ConfigurationUnusable, decodeDocument } from "../../platform/config/ConfigurationFile.ts"
 import { readDeployedValues } from "../../rollup/config/DeployedValues.ts"
 import { readRollupDocument } from "../../rollup/config/readRollupFile.ts"
@@ -58,7 +59,7 @@ const findRollup = Effect.fnUntraced(function*(config: string | undefined, join:
   if (config !== undefined && join !== undefined) {
     return yield* new ConfigurationUnusable({ path: "--join", reason: "--config names a rollup, too. Leave one out" })
   }
-  if (join !== undefined) return yield* readJoin(join)
+  if (join !== undefined) return yield* readJoin(yield* joinPathOf(join))
   if (config !== undefined || existsSync("rollup.json")) return yield* readConfig(config ?? "rollup.json")
   if (existsSync("join.json")) return yield* readJoin("join.json")
   return { source: Schema.decodeSync(SourceSection)({ kind: (yield* recogniseSource(node)).kind }) }
@@ -92,7 +93,7 @@ export const checkSource = Command.make(
       Flag.withDefault(undefined)
     ),
     join: Shared.join.pipe(
-      Flag.withDescription("The rollup's join.json, in the place of its configuration"),
+      Flag.withDescription("The rollup's link or join.json, in the place of its configuration"),
       Flag.withDefault(undefined)
     ),
     json: Shared.json()

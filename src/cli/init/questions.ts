@@ -1,9 +1,8 @@
 /**
  * What `lignum init` asks in a terminal. Without one, a question takes its default, or fails with the flag to use.
  */
-import { Console, Effect, Redacted, Result, Schema, type Scope } from "effect"
+import { Console, Effect, Redacted, Schema, type Scope } from "effect"
 import { Prompt } from "effect/cli"
-import { parseAmount } from "../../domain/Ether.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { decodeConfiguration } from "../../platform/config/ConfigurationFile.ts"
@@ -56,23 +55,14 @@ export const askForProvider = (chainId: number) =>
     `the node needs a provider of chain ${chainId} that you trust: name its JSON-RPC address with --l1`
   )
 
+export const askForAnyProvider = askForUrls(
+  "JSON-RPC address of your provider of the rollup's L1",
+  "a rollup's link needs an L1 provider that you trust: name its JSON-RPC address with --l1"
+)
+
 export const askForLedger = askForUrls(
   "HTTP address of the ledger, the server with the rollup's blocks",
   "join.json names no server with the rollup's blocks: name its address with --ledger"
-)
-
-/** Returns undefined for an empty answer. */
-const askForAmount = Effect.fnUntraced(function*(message: string, explanation: string): Step<bigint | undefined> {
-  const validate = (typed: string): Effect.Effect<string, string> => {
-    const text = unquoted(typed)
-    return text === "" ? Effect.succeed(text) : Effect.as(Effect.fromResult(parseAmount(text)), text)
-  }
-  return Result.getOrUndefined(parseAmount((yield* ask(Prompt.String({ message, validate }), explanation)) ?? ""))
-})
-
-export const askForCost = askForAmount(
-  "Your cost for each prover gas, like \"2 gwei\" (empty: measure it later)",
-  "The node asks the rollup for a higher price only if it knows your cost."
 )
 
 /** Fails unless the operator trusts the commands of these key folders. */

@@ -52,7 +52,12 @@ export const explainBudgets = ({ settling }: NodeConfig): string =>
   `and ${exactEther(grossBudgetOf(settling))} a day including what it earns`
 
 /** The lines about limits that were derived from a base fee. */
-export const explainLimits = (node: NodeConfig, join: JoinFile, highestBaseFee: bigint): ReadonlyArray<string> => {
+export const explainLimits = (
+  node: NodeConfig,
+  join: JoinFile,
+  highestBaseFee: bigint,
+  hasDetails: boolean
+): ReadonlyArray<string> => {
   const { rollup, settling } = node
   const live = liveLimitOf(node, join, newestFork)
   const { claimAtLeast = usualClaim, dailyBudget, maxFeePerGas } = settling
@@ -60,18 +65,21 @@ export const explainLimits = (node: NodeConfig, join: JoinFile, highestBaseFee: 
   const maxLoss = lossLimitOf(settling)
   const refund = refunded === 0n ? "refunds no gas" : `refunds gas only up to ${gwei(refunded)}`
   const update = updateGasOf(repricedGas(join, newestFork), settling.blocksPerUpdate) * oneGwei
-  return [
+  const details = [
     `An update costs ${shortAmount(update)} for each gwei of L1's gas price, under the fork ${newestFork}. ` +
     "`lignum balance` says for how many the account's ether lasts at today's price.",
-    live.baseFee >= highestBaseFee
-      ? `The limits are for base fees up to ${gwei(highestBaseFee)}. --highest-base-fee chooses another price.`
-      : `Three provers with these limits keep up only to ${gwei(live.baseFee, 3)}. Raise settling.${live.limitedBy} to go further.`,
     `  settling.maxFeePerGas      ${inUnit(maxFeePerGas, "gwei")} gwei`,
     `  settling.dailyBudget       ${exactAmount(dailyBudget)}`,
     `  settling.grossDailyBudget  ${exactAmount(grossBudgetOf(settling))}`,
     `  settling.claimAtLeast      ${exactAmount(claimAtLeast)}`,
     `Only to go on settling in a spike of ${gwei(highestBaseFee)}, keep ${ether(dailyBudget + claimAtLeast)} in the account. ` +
-    "Claims refill it, unless l1.earnings is set.",
+    "Claims refill it, unless l1.earnings is set."
+  ]
+  return [
+    live.baseFee >= highestBaseFee
+      ? `The limits are for base fees up to ${gwei(highestBaseFee)}. --highest-base-fee chooses another price.`
+      : `Three provers with these limits keep up only to ${gwei(live.baseFee, 3)}. Raise settling.${live.limitedBy} to go further.`,
+    ...hasDetails ? details : [],
     ...highestBaseFee <= refunded
       ? []
       : [`The rollup ${refund}, and the node sends no update that loses more than ${ether(maxLoss)} (settling.maxLoss).`]

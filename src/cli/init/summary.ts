@@ -5,12 +5,15 @@ import { Effect } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { defaultParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
-import { exactEther } from "../../domain/Ether.ts"
+import { exactEther, gwei } from "../../domain/Ether.ts"
+import { roundedUp } from "../../domain/fees/CostRise.ts"
 import { mockWarning } from "../../domain/MockProofs.ts"
 import { shellCommand } from "../../domain/ShellCommand.ts"
 import { costCure } from "../../prover/checks/CostCheck.ts"
 import { describeCommands } from "../../prover/node/KeyCommands.ts"
 import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
+import { startingGas } from "../support/enlist.ts"
+import { wantsDetails } from "../support/log.ts"
 import { faultOfKeys } from "../support/provingKeys.ts"
 import type { PreparedKey } from "./accountKey.ts"
 import { missingTools } from "./provingTools.ts"
@@ -28,7 +31,7 @@ export interface NewNode {
 
 type Lines = ReadonlyArray<string>
 
-const plainKeyWarning = "The key is not encrypted, so anyone who gets the file or a copy has the account. " +
+export const plainKeyWarning = "The key is not encrypted, so anyone who gets the file or a copy has the account. " +
   "`--l1-password-file` encrypts a new key."
 
 const withoutPeers = "join.json names no peer, so the node would repeat the work of other provers. " +
@@ -37,6 +40,16 @@ const withoutPeers = "join.json names no peer, so the node would repeat the work
 /** `register` refuses a bond above the default unless it is named. */
 const bondFlags = (bond: bigint): Lines => bond > defaultParameters.bond ? ["--max-bond", exactEther(bond)] : []
 
+/** `init` does not read L1, so it assumes a calm day's price of gas, in wei. */
+const assumedGasPrice = 2n * 10n ** 9n
+
+const fundingStep = (rollup: JoinFile): string => {
+  const { bond } = rollup.rollup.parameters
+  const amount = roundedUp(bond + startingGas(rollup) * assumedGasPrice)
+  return `Send the account ${exactEther(amount)}: ${exactEther(bond)} for the bond, ` +
+    `and gas for its first updates at ${gwei(assumedGasPrice)}.`
+}
+
 const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
   `${config} is ready. The prover's account is ${key.address}.`,
   `Back up ${key.keyFile}${key.isEncrypted ? " and its password" : ""} first: ` +
@@ -44,7 +57,7 @@ const nextSteps = ({ config, key, node, rollup }: NewNode): Lines => [
   ...key.isEncrypted || isDevelopmentChain(rollup.chainId) ? [] : [plainKeyWarning],
   ...[
     ...node.flagging === undefined ? [`Find out whether proving covers your cost. ${costCure(["--config", config])}`] : [],
-    `Send the account ${exactEther(rollup.rollup.parameters.bond)} for the bond, and ether for gas: ${explainBudgets(node)}.`,
+    fundingStep(rollup),
     `Run ${shellCommand("lignum", "register", "--config", config, ...bondFlags(rollup.rollup.parameters.bond))}.`,
     `Run ${shellCommand("lignum", "node", "--config", config)}.`
   ].map((step, i) => `${i + 1}. ${step}`)
@@ -59,26 +72,29 @@ const uncheckedContracts = ({ node }: NewNode): string => {
 
 const advice = ({ node, rollup }: NewNode): Lines => [
   ...isDevelopmentChain(rollup.chainId) ? [] : explainOneProvider(node),
-  ...node.gossip === undefined ? [withoutPeers] : [],
-  ...node.flagging === undefined ? ["The node asks for a higher price only if it knows your cost, which step 1 saves."] : []
+  ...node.gossip === undefined ? [withoutPeers] : []
 ]
 
 /** These do not stop `init`, because an operator may fetch large keys and programs later. */
-const obstacles = Effect.fnUntraced(function*({ node, rollup }: NewNode): Step<Lines> {
+export const obstacles = Effect.fnUntraced(function*({ node, rollup }: Pick<NewNode, "node" | "rollup">): Step<Lines> {
   const fault = yield* faultOfKeys(node, rollup)
-  const found = fault === undefined ? yield* missingTools(node.proving) : fault.split("\n")
-  return found.length === 0 ? [] : [...found, "Fix this before you register, because that locks the bond."]
+  return fault === undefined ? yield* missingTools(node.proving) : fault.split("\n")
 })
 
 export const summarise = Effect.fnUntraced(function*(made: NewNode): Step<Lines> {
   const { limits, node, rollup } = made
+  const faults = yield* obstacles(made)
+  const hasDetails = yield* wantsDetails
   const paragraphs = [
     rollup.mockProofs ? [mockWarning] : [],
     nextSteps(made),
     isDevelopmentChain(rollup.chainId) ? [] : [uncheckedContracts(made)],
-    limits.highestBaseFee === undefined ? [] : explainLimits(node, rollup, limits.highestBaseFee),
+    [
+      `By its limits, ${explainBudgets(node)}.`,
+      ...limits.highestBaseFee === undefined ? [] : explainLimits(node, rollup, limits.highestBaseFee, hasDetails)
+    ],
     [...advice(made), ...yield* describeCommands(keyFolders(node.proving))],
-    yield* obstacles(made)
+    faults.length === 0 ? [] : [...faults, "Fix this before you register, because that locks the bond."]
   ]
   return paragraphs.flatMap((lines) => lines.length === 0 ? [] : ["", ...lines]).slice(1)
 })

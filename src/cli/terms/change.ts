@@ -19,14 +19,8 @@ import { toStderr } from "../support/log.ts"
 import { json, print, printLines } from "../support/output.ts"
 import { rollupFile } from "../support/rollupFile.ts"
 import { typedFlag } from "../support/typedFlag.ts"
-import { dueText, forecastLines, keptOf, termsJson, termsTable } from "./lines.ts"
+import { dueText, forecastLines, keptOf, termsJson, termsTable, TermsUnchanged } from "./lines.ts"
 import * as Shared from "../support/sharedFlags.ts"
-
-class TermsUnchanged extends Schema.TaggedError<TermsUnchanged>()("TermsUnchanged", { reason: Schema.String }) {
-  override get message(): string {
-    return `the terms were not changed: ${this.reason}`
-  }
-}
 
 const optional = <S extends Schema.Codec<unknown, unknown>>(
   name: string,
@@ -110,6 +104,7 @@ export const termsChange = Command.make(
     yield* writeTermsFile(path, join, [...changes, change])
     yield* print(asJson, result, [
       `Wrote ${path}. Each validator and each poster needs it beside its join.json.`,
+      "Once one validator has it, the others can take it with `lignum terms accept`.",
       `Checkpoints stop before batch ${change.fromBatch} until a quorum has it: check that with \`lignum terms show\`.`,
       ...forecast === undefined && change.floor > before.floor
         ? ["If rollup.json states `price.dailyLimit` or `l1.dailyPayments`, check that they cover the new fees."]

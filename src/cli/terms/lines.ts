@@ -1,7 +1,7 @@
 /**
  * What the commands of `lignum terms` print.
  */
-import { Duration } from "effect"
+import { Duration, Schema } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { ether, exactAmount, shortAmount } from "../../domain/Ether.ts"
@@ -13,6 +13,12 @@ import { batchTimeOf } from "../../rollup/terms/NextChange.ts"
 import type { Survey } from "../../rollup/terms/Survey.ts"
 import { table } from "../support/output.ts"
 import { batchUnit, countText } from "../../domain/BatchWords.ts"
+
+export class TermsUnchanged extends Schema.TaggedError<TermsUnchanged>()("TermsUnchanged", { reason: Schema.String }) {
+  override get message(): string {
+    return `the terms were not changed: ${this.reason}`
+  }
+}
 
 export const termsJson = ({ blockGas, blockTime, ceiling, floor, fromBatch, schedule }: TermChange): object => ({
   fromBatch,

@@ -7,7 +7,7 @@ import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { firstRulesOf, mismatchOf, type TermChange, termsAt } from "../../domain/source/Terms.ts"
 import { changedBy, forecastRollup } from "../../rollup/forecast/Forecast.ts"
 import { readPlan, type Survey, surveyTerms } from "../../rollup/terms/Survey.ts"
-import { toStderr } from "../support/log.ts"
+import { toStderr, wantsDetails } from "../support/log.ts"
 import { json, print } from "../support/output.ts"
 import { rollupFile } from "../support/rollupFile.ts"
 import { dueText, forecastLines, keptOf, termsJson, termsTable } from "./lines.ts"
@@ -42,14 +42,15 @@ export const termsShow = Command.make(
     yield* print(asJson, result, [
       ...termsTable(plan, all.map((change) => [change, remarkOn(survey, all, change)])),
       "",
-      ...forecastLines(forecast),
-      ...kept.lines,
-      "",
+      ...(yield* wantsDetails) ? [...forecastLines(forecast), ...kept.lines, ""] : [],
       `Validators with these terms: ${agreeing} of ${validators.length}. A checkpoint needs ${quorum}.`,
       ...validators.flatMap(({ host, problem }, i) => problem ? `Validator ${i + 1} (${host}) ${problem}.` : [])
     ])
   })
 ).pipe(
   Command.withDescription("List the terms and their changes, and name the validators that lack one"),
-  Command.withExamples([{ command: "lignum terms show", description: "See whether a quorum has the newest change" }])
+  Command.withExamples([
+    { command: "lignum terms show", description: "See whether a quorum has the newest change" },
+    { command: "lignum terms show --log-level debug", description: "Also forecast latency and costs with those terms" }
+  ])
 )

@@ -12,8 +12,10 @@ import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/Ledger
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import type { NodeConfig } from "../node/NodeConfig.ts"
 import { urlsOf } from "../../chains/l1/Providers.ts"
+import { addressesOf, isConfined, mayConnect } from "../../platform/net/Confined.ts"
 import { tryPort } from "../../platform/net/FreePorts.ts"
 import type { Address } from "../../platform/net/SecureSocket.ts"
+import { atIp } from "../gossip/discovery/AddressRule.ts"
 import { makeGreeter } from "../gossip/libp2p/Handshake.ts"
 import { answerWithin, type Check, lookTwice } from "./Check.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"
@@ -73,8 +75,14 @@ const refusals = {
 const greetAny = Effect.fnUntraced(function*(peers: ReadonlyArray<string>): Effect.fn.Return<Condition | undefined, never, Scope.Scope> {
   const greet = yield* makeGreeter(greetingTime)
   const answers = new Map<string, string>()
+  const greetAllowed = Effect.fnUntraced(function*(address: string) {
+    const { host } = tcpAddressOf(address)!
+    if (!isConfined(host)) return yield* greet(address)
+    const [ip] = (yield* addressesOf(host)).filter((each) => mayConnect(host, each))
+    return ip === undefined ? "closed" : yield* greet(atIp(address, ip))
+  })
   const awaitPeer = (address: string) =>
-    greet(address).pipe(
+    greetAllowed(address).pipe(
       Effect.tap((greeting) => Effect.sync(() => greeting === "peer" || greeting === "closed" || answers.set(address, refusals[greeting]))),
       // It may be starting at the same time as this node.
       Effect.repeat({ until: (greeting) => greeting === "peer", schedule: Schedule.spaced("1 second") })

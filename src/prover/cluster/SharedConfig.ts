@@ -12,6 +12,7 @@ import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
 import { type Costs, costsOf } from "../node/NodeService.ts"
 import { OperatorSettings } from "../node/OperatorSettings.ts"
+import { confineAll, Confinements, confinements } from "../../platform/net/Confined.ts"
 import type { Secret } from "../../platform/net/SecureSocket.ts"
 import { Database } from "../store/Database.ts"
 import { lacksTable } from "../store/postgres/Failures.ts"
@@ -24,7 +25,9 @@ export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfi
   /** The secret with which hosts authenticate each other. */
   secret: Schema.Uint8ArrayFromHex,
   /** How often the first host has published its settings. */
-  publications: Schema.Int
+  publications: Schema.Int,
+  /** The zones of the names that the first host has from a link's server. */
+  confined: Schema.optionalKey(Confinements)
 }) {
   get clusterSecret(): Secret {
     return Redacted.make(this.secret)
@@ -54,7 +57,7 @@ const table = Effect.gen(function*() {
 export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.flatMap(
   Effect.orDie(Effect.andThen(table, Database.use(({ read, sql }) => read(sql<{ body: string }>`SELECT body FROM operator_config`)))),
   ([row]) => Effect.mapError(Schema.decodeUnknownEffect(Body)(row?.body), () => new ConfigMissing())
-)
+).pipe(Effect.tap(({ confined = {} }) => Effect.sync(() => confineAll(confined))))
 
 const decodeOwner = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({
   deployment: Schema.Struct({ chainId: Deployment.fields.chainId, registry: Deployment.fields.registry }),
@@ -104,9 +107,10 @@ const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, Con
  */
 export const publish = (decided: OperatorSettings & Pick<SharedConfig, "deployment">) =>
   change(Effect.gen(function*() {
+    const confined = confinements()
     const first = { peerKey: decided.peerKey, secret: new Uint8Array(randomBytes(32)), publications: 0 }
     const { peerKey, publications, secret } = yield* Effect.orElseSucceed(read, () => first)
-    return new SharedConfig({ ...decided, peerKey, secret, publications: publications + 1 })
+    return new SharedConfig({ ...decided, confined, peerKey, secret, publications: publications + 1 })
   }))
 
 /** Changes the prices. Control hosts apply them at once. */
@@ -121,7 +125,8 @@ export const reprice = (price: ProverPrice): Effect.Effect<void, never, Database
 /** Changes the addresses of the ledger and of the bootstrap peers. All hosts apply them at once. */
 export const readdress = ({ bootstrap, ledger: url }: Addresses): Effect.Effect<void, never, Database> =>
   Effect.asVoid(change(Effect.map(read, ({ gossip, ledger, ...rest }) => {
-    return new SharedConfig({ ...rest, ledger: { ...ledger, url }, ...gossip && { gossip: { ...gossip, bootstrap } } })
+    const peers = gossip && { gossip: { ...gossip, bootstrap } }
+    return new SharedConfig({ ...rest, confined: confinements(), ledger: { ...ledger, url }, ...peers })
   })))
 
 /** Keeps a host's addresses equal to those in the database. */

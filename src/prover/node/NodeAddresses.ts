@@ -3,6 +3,7 @@
  */
 import { Effect, type FileSystem, Option, type Scope, Stream, SubscriptionRef } from "effect"
 import { readJoinFile } from "../../chains/JoinFile.ts"
+import { followLink } from "../../chains/link/Follower.ts"
 import { RunningJoin } from "../../chains/RunningJoin.ts"
 import { type NodeConfig, statesItself } from "./NodeConfig.ts"
 
@@ -33,6 +34,7 @@ export const followJoinOf = Effect.fnUntraced(function*<R>(
 ): Effect.fn.Return<void, never, FileSystem.FileSystem | R | Scope.Scope> {
   const first = config.join === undefined ? Option.none() : yield* Effect.option(readJoinFile(config.join))
   if (Option.isNone(first)) return
+  yield* followLink(config.join!, first.value, config.l1.url)
   const own = addressesIn(config)
   const hasOwnLedger = statesItself(config, "ledger.url")
   const hasOwnPeers = statesItself(config, "gossip.bootstrap")

@@ -5,7 +5,7 @@
  * changes them.
  */
 import { Duration, Effect, type FileSystem, Schema } from "effect"
-import { max } from "effect/BigInt"
+import { max, min } from "effect/BigInt"
 import { existsSync } from "node:fs"
 import { join } from "node:path"
 import type { JoinFile } from "../../chains/JoinFile.ts"
@@ -13,6 +13,7 @@ import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { newestFork } from "../../domain/fees/ForkGas.ts"
 import { limitsFor, mostDerivedLoss, type OperatorLimits } from "../../domain/fees/MarketSizing.ts"
+import { refundedGas } from "../../domain/fees/RefundSizing.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"
 import { grossBudgetOf } from "../../domain/outbox/NetBudget.ts"
 import { type ConfigurationUnusable, readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
@@ -33,12 +34,20 @@ const roundedUp = (wei: bigint): bigint => {
 /** The highest base fee that the rollup's fund refunds, if it has one. */
 export const refundedUpTo = ({ rollup: { parameters } }: Joined): bigint | undefined => hasFund(parameters) ? rulesOf(parameters).refundMaxBaseFee : undefined
 
+/** L1 confirms the refund's figures, but not the file's own. */
+const withinRefund = (joined: Joined): Joined => {
+  const { parameters, settlementGas: stated } = joined.rollup
+  const { block, update } = refundedGas(parameters) ?? stated
+  const settlementGas = { ...stated, update: min(stated.update, update), block: min(stated.block, block) }
+  return { ...joined, rollup: { ...joined.rollup, settlementGas } }
+}
+
 /** The limits with which one node can settle all blocks at that base fee. They must outlast L1's next fork. */
 export const deriveLimits = (joined: Joined, highestBaseFee = refundedUpTo(joined)): Partial<OperatorLimits> => {
   const least = isDevelopmentChain(joined.chainId) ? testBudget : 0n
   if (highestBaseFee === undefined) return least === 0n ? {} : { dailyBudget: least }
   const blockTime = Math.max(Duration.toMillis(joined.rollup.blockTime), 1)
-  const limits = limitsFor(highestBaseFee, repricedGas(joined, newestFork), joined.settling, blockTime)
+  const limits = limitsFor(highestBaseFee, repricedGas(withinRefund(joined), newestFork), joined.settling, blockTime)
   return {
     maxFeePerGas: roundedUp(limits.maxFeePerGas),
     dailyBudget: max(least, roundedUp(limits.dailyBudget)),

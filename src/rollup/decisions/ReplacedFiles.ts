@@ -8,7 +8,9 @@ import { Effect, FileSystem, Schema } from "effect"
 import { dirname, join, parse } from "node:path"
 import { keccak256 } from "viem"
 import { JoinFile, readJoinFile, writeJoinFile } from "../../chains/JoinFile.ts"
+import { fingerprintOf } from "../../chains/link/Fields.ts"
 import { reasonOf } from "../../platform/errors/SystemFault.ts"
+import { linkOf } from "../link/Link.ts"
 import { refuse } from "./Proposal.ts"
 import type { FileStep } from "./RollupFiles.ts"
 
@@ -30,4 +32,7 @@ export const replaceJoinFile = Effect.fnUntraced(function*(path: string, next: J
   const isSame = before !== undefined && Schema.toEquivalence(JoinFile)(before, next)
   if (!isSame && (yield* (yield* FileSystem.FileSystem).exists(path))) yield* keepCopy(path, "earlier")
   yield* writeJoinFile(path, next)
+  const link = linkOf(next)
+  if (before === undefined || link === undefined || fingerprintOf(before) === fingerprintOf(next)) return
+  yield* Effect.logWarning(`newcomers can no longer use the rollup's earlier link. Publish the new one: ${link}`)
 })

@@ -5,6 +5,7 @@
 import { Effect, Equal, FileSystem, Struct } from "effect"
 import { dirname, resolve } from "node:path"
 import { defaultConfirmations, JoinFile, readJoinFile } from "../../chains/JoinFile.ts"
+import { joinPathOf } from "../../chains/link/Copy.ts"
 import { payerOf } from "../../chains/l1/account/Registration.ts"
 import { type Deployment, readDeployment, writeDeployment } from "../../chains/l1/contracts/Deployment.ts"
 import type { L1Client } from "../../chains/l1/L1Client.ts"
@@ -40,7 +41,8 @@ export type L1Step<A> = Effect.fn.Return<A, Error, FileSystem.FileSystem | L1Cli
 export const beside = (path: string, name: string): string => resolve(dirname(path), name)
 export const nextJoinOf = ({ join }: RollupFiles): string => beside(join, "join.next.json")
 
-export const openJoin = Effect.fnUntraced(function*(join: string, url: string): FileStep<RollupFiles> {
+export const openJoin = Effect.fnUntraced(function*(given: string, url: string): FileStep<RollupFiles> {
+  const join = yield* joinPathOf(given, url)
   const deployment = yield* readJoinFile(join)
   const recorded = yield* recordedBeside(join)
   return { url, deployment, confirmations: deployment.l1.confirmations ?? defaultConfirmations, join, recorded }
@@ -97,7 +99,8 @@ export const recordHandOver = Effect.fnUntraced(function*(
     }
     yield* replaceJoinFile(path, withValidators(join, listed))
     yield* Effect.logInfo(
-      `${path} lists the new validators. Give it to the validators, the provers and every standby \`post\`. None needs a restart`
+      `${path} lists the new validators. Programs that have the link follow by themselves. ` +
+        "Give the file to all others, and to every standby `post`. None needs a restart"
     )
   }
 })
@@ -139,6 +142,6 @@ export const recordUpgrade = Effect.fnUntraced(function*(files: WithConfig & Sen
   yield* removeNextJoin(files, join)
   yield* Effect.logInfo(
     `provers that have the keys in ${join.proving.keys.join(", ")} change over by themselves. ` +
-      `Tell the others to restart now with these keys, and give all provers ${files.join}`
+      `Tell the others to restart now with these keys, and give ${files.join} to provers without the link`
   )
 }, Effect.mapError(notRecorded))

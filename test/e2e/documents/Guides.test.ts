@@ -12,6 +12,7 @@ const followed = {
   "docs/prover/money.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/prover/hosts.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/prover/join.md": "test/e2e/examples/Guides.heavy.test.ts",
+  "docs/prover/steps.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/maintenance.md": "test/e2e/examples/Guides.heavy.test.ts",
   "docs/prover/providers.md": "test/e2e/guides/Operator.heavy.test.ts",
   "docs/rollup/sequencer.md": "test/e2e/guides/Team.heavy.test.ts",
@@ -78,6 +79,7 @@ const listed = {
     "run by test/e2e/evm/Split.heavy.test.ts, with another node": ["lignum check source --source http://127.0.0.1:9545"]
   },
   "docs/rollup/terms.md": {
+    "run by test/cli/join/Link.slow.test.ts": ["lignum terms accept --join LINK"],
     "run by test/rollup/watch/Votes.slow.test.ts, with another floor": [`lignum terms change --ceiling "0.001 gwei"`],
     "run by test/cli/configure.slow.test.ts and test/e2e/promises/Terms.heavy.test.ts, with other values": [
       `lignum terms change --price "0.01 gwei" --in "2 hours"`,

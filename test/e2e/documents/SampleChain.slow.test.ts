@@ -52,7 +52,9 @@ describe.skipIf(!hasGo)("the sample chain", () => {
   it("gets the verdict, the permanent values and the next step in at most 300 words", () => {
     expect(printed.briefConfigure).toMatch(/cost a day[^]*never change[^]*is ready[^]*lignum deploy/)
     expect(printed.briefDeploy).toMatch(/can be deployed[^]*never change[^]*cost to deploy[^]*link: http\S+#\w{32}/)
-    for (const output of [printed.briefConfigure, printed.briefDeploy]) {
+    expect(printed.oneProvider).toMatch(/is ready[^]*Send the account [\d.]+ ETH[^]*lignum register[^]*a day beyond/)
+    expect(printed.termsShown).toMatch(/cost a day[^]*Validators with these terms/)
+    for (const output of [printed.briefConfigure, printed.briefDeploy, printed.oneProvider, printed.termsShown]) {
       expect(output.trim().split(/\s+/).length, output).toBeLessThanOrEqual(300)
     }
   })
@@ -77,7 +79,8 @@ describe.skipIf(!hasGo)("the sample chain", () => {
       `earns ${valueOf(printed.rivals, "earned")}, and so loses ${/a loss of (\S+ ETH)/.exec(printed.rivals)[1]}`
     ])
     const budgets = `spend ${grossDailyBudget} a day on gas, and ${dailyBudget}`
-    expectPhrases("docs/prover/join.md", [`--max-bond "${bond}"`, budgets])
+    expectPhrases("docs/prover/steps.md", [`--max-bond "${bond}"`, budgets])
+    expectPhrases("docs/prover/join.md", [`--max-bond "${bond}"`])
   })
 
   it("costs, and lets users wait, as the tables say", () => {
@@ -133,7 +136,7 @@ describe.skipIf(!hasGo)("the sample chain", () => {
       others: [1, 5, 4, 0.002, 0.01, 0.1, 0.05]
     }
     const known = [...amountsIn(Object.values(printed).join("\n")).map(Number), ...Object.values(computed).flat()]
-    const guides = "docs/{start/{faq,how-it-works},prover/{join,money},rollup/{costs,deployment}}.md"
+    const guides = "docs/{start/{faq,how-it-works},prover/{join,money,steps},rollup/{costs,deployment}}.md"
     for (const page of ["README.md", ...pages.filter((each) => matchesGlob(each, guides))]) expectAmounts(page, known)
   })
 })

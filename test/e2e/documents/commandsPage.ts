@@ -3,8 +3,9 @@ import { Array, Option } from "effect"
 
 const guides = [
   [["devnet"], "[Try the devnet](../start/devnet.md), [Rehearse with your L2](../rollup/rehearsal.md)"],
-  [["init", "register", "balance", "crs"], "[Join a rollup](../prover/join.md)"],
-  [["node"], "[Join a rollup](../prover/join.md), [Several hosts](../prover/hosts.md)"],
+  [["join"], "[Join a rollup](../prover/join.md), [A rollup's link](link.md)"],
+  [["init", "register", "balance", "crs"], "[Join step by step](../prover/steps.md)"],
+  [["node"], "[Join step by step](../prover/steps.md), [Several hosts](../prover/hosts.md)"],
   [["config"], "[Configuration](configuration.md)"],
   [["price", "rewards", "statement", "claim"], "[Earnings and limits](../prover/money.md)"],
   [["status", "doctor", "jobs", "updates"], "[Monitoring and troubleshooting](../prover/troubleshooting.md)"],

@@ -27,3 +27,6 @@ export const commandsOf = (script: string): ReadonlyArray<string> =>
   script.replaceAll(/\s*\\\n\s*/g, " ").split("\n")
     .map((line) => line.replace(/(^|\s+)# .*/, "").trim())
     .filter((line) => line !== "")
+
+/** A prover's way without a link. `test/cli/join` runs the one command that it replaces. */
+export const stepByStep = (): string => textOf("docs/prover/steps.md") + textOf("docs/prover/join.md").replace(/[^]*(?=## 2\. )/, "")

@@ -94,8 +94,8 @@ export const followGuides = Effect.gen(function*() {
       briefConfigure: await configure("rollup.json", 15e6),
       deploy: await run("deploy", ...config, ...source, "--dry-run"),
       briefDeploy: await run("deploy", ...config, ...source),
-      init: await init("usual", ["127.0.0.1", "localhost"]),
-      cautious: await init("cautious", ["127.0.0.1", "localhost"], "--highest-base-fee", "20 gwei"),
+      init: await init("usual", ["127.0.0.1", "localhost"], ...allFigures),
+      cautious: await init("cautious", ["127.0.0.1", "localhost"], "--highest-base-fee", "20 gwei", ...allFigures),
       oneProvider: await init("alone", ["127.0.0.1"])
     }
 
@@ -110,6 +110,7 @@ export const followGuides = Effect.gen(function*() {
       printed.rivals = await run(...price, "--other-provers", "2")
       const change = ["--price", "0.01 gwei", "--in", "2 hours"]
       printed.terms = await run("terms", "change", ...config, ...change)
+      printed.termsShown = await run("terms", "show", ...config)
     } finally {
       validator.killAll()
     }

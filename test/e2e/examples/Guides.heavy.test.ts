@@ -11,7 +11,7 @@ import { readJoinFile } from "../../../src/chains/JoinFile.ts"
 import { readFunds } from "../../../src/chains/l1/account/ProverFunds.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
-import { textOf } from "../documents/pages.ts"
+import { stepByStep, textOf } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "./guideShell.ts"
 import { until } from "../../support/until.ts"
 
@@ -22,7 +22,8 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   copyFileSync(joinFile, join(folder, "join.json"))
   const deployment = yield* readJoinFile(joinFile)
   const { url } = deployment.l1
-  const guide = ["docs/prover/join.md", "docs/prover/maintenance.md"].map(textOf).join("\n")
+  // The steps go on with the later sections of docs/prover/join.md.
+  const guide = [stepByStep(), textOf("docs/prover/maintenance.md")].join("\n")
     .replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost")).replaceAll("https://l1.example", url)
   const { commands: [init, price, register, node, watch, jobs, money, backUp, leave, withdraw], run, said, start } = yield* guideShell(guide, folder)
   const prints = (commands, expected) => Effect.map(run(commands), ({ stdout }) => assert.match(stdout, expected))
@@ -54,7 +55,7 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   yield* prints(withdraw, /got 1 ETH back/)
 })
 
-it.live("by docs/start/devnet.md and docs/prover/join.md, an operator joins a devnet, earns and leaves", () =>
+it.live("by docs/start/devnet.md and docs/prover/steps.md, an operator joins a devnet, earns and leaves", () =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
     const { commands: [devnet, report], run, start } = yield* guideShell(textOf("docs/start/devnet.md"), folder)

@@ -11,7 +11,7 @@ import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { lignumHere } from "../../cli/lignum.ts"
-import { blocksIn, commandsOf, textOf } from "../documents/pages.ts"
+import { blocksIn, commandsOf, stepByStep } from "../documents/pages.ts"
 import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 import { hasPython } from "../../support/python.ts"
 import { until } from "../../support/until.ts"
@@ -79,7 +79,7 @@ const followGuide = Effect.gen(function*() {
   const sent = ["join.json", "keys", "poseidon2.py", "prove.py"]
   for (const name of sent) cpSync(join(team, name), join(folder, name), { recursive: true })
   yield* enter(folder)
-  const guide = textOf("docs/prover/join.md").replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost"))
+  const guide = stepByStep().replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost"))
     .replaceAll("https://l1.example", url)
   const scripts = blocksIn(guide).filter(({ language }) => language === "sh")
   const [[check, init], price, register, [node], watch, ...rest] = scripts.map(({ text }) => commandsOf(text))
@@ -106,6 +106,6 @@ const followGuide = Effect.gen(function*() {
 })
 
 it.live.skipIf(!hasPython)(
-  "by docs/prover/join.md, an operator trusts a rollup's command and earns a reward",
+  "by docs/prover/steps.md, an operator trusts a rollup's command and earns a reward",
   () => followGuide.pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 )

@@ -6,11 +6,13 @@ import type { Connection } from "@libp2p/interface"
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr"
 import { type Duration, Effect, Option, Random } from "effect"
 import { isIPv4 } from "node:net"
+import { isConfined, mayConnect } from "../../../platform/net/Confined.ts"
+import { mayDial, privateZones, type Zone, zoneOf } from "../../../platform/net/Zones.ts"
 import { pauseAfter } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { PeerId } from "../ProofGossip.ts"
 import type { AddressBook, Backoff, Entry, Listing } from "./AddressBook.ts"
-import { endpointOf, isNamed, mayDial, privateZones, rangeOf, type Zone, zoneOf } from "./AddressRule.ts"
+import { atIp, endpointOf, isNamed, rangeOf } from "./AddressRule.ts"
 import { type Applicant, fillPlaces, type Source } from "./Places.ts"
 import type { Resolver } from "./Resolver.ts"
 
@@ -186,16 +188,23 @@ export class Dialer {
     })
   }
 
+  /** The operator's own peers open their zones. One that a link's server has named must stay in its own. */
   #dialBootstrap(target: BootstrapPeer): Effect.Effect<void> {
-    const openZones = Effect.map(this.#resolve(`${target.address}`), (ips) => {
-      for (const ip of ips) this.#openZones.add(zoneOf(ip))
+    const address = `${target.address}`
+    const host = hostOf(target.address)
+    const dial = (at: string | undefined) =>
+      Effect.map(this.#dial(target, at), (connection) => {
+        if (connection === undefined) return
+        target.peer = peerOf(connection)
+        this.#ports.book.remove(target.peer)
+      })
+    const allowed = Effect.map(this.#resolve(address), (ips) => ips.filter((ip) => mayConnect(host, ip)))
+    const opening = Effect.tap(allowed, (ips) => Effect.sync(() => ips.forEach((ip) => this.#openZones.add(zoneOf(ip)))))
+    if (!isConfined(host)) return Effect.all([opening, dial(address)], { concurrency: 2, discard: true })
+    return Effect.flatMap(opening, (ips) => {
+      const ip = ips[target.failures % ips.length]
+      return dial(ip && atIp(address, ip))
     })
-    const dial = Effect.map(this.#dial(target, target.address), (connection) => {
-      if (connection === undefined) return
-      target.peer = peerOf(connection)
-      this.#ports.book.remove(target.peer)
-    })
-    return Effect.all([openZones, dial], { concurrency: 2, discard: true })
   }
 
   /** Tries one address, and after a failure the next. It dials the IP address that it checked, never a name. */

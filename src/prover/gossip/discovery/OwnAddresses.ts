@@ -1,7 +1,8 @@
 /**
  * The addresses that a node tells its peers.
  */
-import { endpointOf, isNamed, zoneOf } from "./AddressRule.ts"
+import { zoneOf } from "../../../platform/net/Zones.ts"
+import { endpointOf, isNamed } from "./AddressRule.ts"
 
 /** Whether peers on the internet would dial an address. */
 export const isPublic = (address: string): boolean => {

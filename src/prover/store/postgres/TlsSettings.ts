@@ -13,7 +13,7 @@ import { join } from "node:path"
 import * as Tls from "node:tls"
 import { isExposed } from "../../../platform/config/Exposure.ts"
 import { systemFault } from "../../../platform/errors/SystemFault.ts"
-import { zoneOf } from "../../gossip/discovery/AddressRule.ts"
+import { zoneOf } from "../../../platform/net/Zones.ts"
 
 /** A way to connect: with these options of TLS, or without TLS. */
 export type Transport = Tls.ConnectionOptions | false

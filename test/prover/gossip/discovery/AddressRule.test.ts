@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { endpointOf, mayDial, privateZones, rangeOf, zoneOf } from "../../../../src/prover/gossip/discovery/AddressRule.ts"
+import { mayDial, privateZones, zoneOf } from "../../../../src/platform/net/Zones.ts"
+import { endpointOf, rangeOf } from "../../../../src/prover/gossip/discovery/AddressRule.ts"
 import { GossipConfig } from "../../../../src/prover/node/NodeConfig.ts"
 
 const words = (text: string) => text.trim().split(/\s+/)

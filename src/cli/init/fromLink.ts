@@ -1,0 +1,33 @@
+/**
+ * Gives a new prover the rollup's `join.json` from its link.
+ */
+import { Effect, Exit } from "effect"
+import { existsSync, rmSync } from "node:fs"
+import { dirname, join as joinPaths } from "node:path"
+import { readJoinFile } from "../../chains/JoinFile.ts"
+import { provideCopy } from "../../chains/link/Copy.ts"
+import { originPath } from "../../chains/link/Origin.ts"
+import { l1Variable } from "../../chains/UrlsVariable.ts"
+import { mockFolder } from "./keyConsent.ts"
+import { askForAnyProvider, type ScopedStep } from "./questions.ts"
+
+interface Linked {
+  readonly config: string
+  readonly join: string
+  readonly l1: string | undefined
+  readonly provingKeys: ReadonlyArray<string>
+}
+
+/** Returns the flags that name the copy. A command that fails has written nothing, so it then removes a new copy. */
+export const fetchBeside = Effect.fnUntraced(function*(given: Linked): ScopedStep<Omit<Linked, "config">> {
+  const beside = (name: string): string => joinPaths(dirname(given.config), name)
+  const join = beside("join.json")
+  const l1 = given.l1 ?? (yield* l1Variable) ?? (yield* askForAnyProvider)
+  const made = existsSync(join) ? [] : [join, originPath(join)]
+  const remove = Effect.sync(() => made.forEach((file) => rmSync(file, { force: true })))
+  yield* Effect.addFinalizer((exit) => Exit.isSuccess(exit) ? Effect.void : remove)
+  yield* provideCopy(given.join, join, l1)
+  // No program ever comes from a link. The mock is part of this installation.
+  const isMock = "stand-in" in (yield* readJoinFile(join)).proofSystems && !existsSync(beside("keys"))
+  return { join, l1, provingKeys: given.provingKeys.length === 0 && isMock ? [mockFolder] : given.provingKeys }
+})

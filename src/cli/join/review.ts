@@ -1,0 +1,93 @@
+/**
+ * What a newcomer reads before it locks a bond: L1's verdict on the rollup, what is at stake, and whether proving pays.
+ */
+import { Array, Effect, Option } from "effect"
+import type { JoinFile } from "../../chains/JoinFile.ts"
+import { L1Client } from "../../chains/l1/L1Client.ts"
+import { urlsOf } from "../../chains/l1/Providers.ts"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import { unitOf } from "../../domain/BatchWords.ts"
+import { countOf } from "../../domain/CountText.ts"
+import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
+import { exactEther, shortAmount } from "../../domain/Ether.ts"
+import { mockWarning } from "../../domain/MockProofs.ts"
+import { spanText } from "../../domain/SpanText.ts"
+import { waitingFor } from "../../platform/telemetry/Waiting.ts"
+import { keyFolders, type NodeConfig } from "../../prover/node/NodeConfig.ts"
+import { readVerifierCode } from "../../rollup/creation/VerifierCode.ts"
+import { deploymentChecks } from "../check/deployment.ts"
+import { examineAll, type Result } from "../check/Findings.ts"
+import { InitStopped, type ScopedStep, type Step } from "../init/questions.ts"
+import { explainBudgets, explainOneProvider } from "../init/spendingLimits.ts"
+import { obstacles } from "../init/summary.ts"
+import { readOutlook } from "../price/outlook.ts"
+import { table } from "../support/output.ts"
+
+type Lines = ReadonlyArray<string>
+
+const wholeCheck = "`lignum check deployment LINK --l1 URL --as-prover`"
+
+const check = Effect.fnUntraced(function*({ l1, proving }: NodeConfig): Step<ReadonlyArray<Result>> {
+  // A prover's key folder need not have the verifier's code. A warning then says what remains unverified.
+  const read = yield* Effect.forEach(keyFolders(proving), (folder) => Effect.option(readVerifierCode(folder)))
+  const url = urlsOf(l1.url).join()
+  const rollup = { file: l1.addressesFile, l1: url, config: Option.none(), verifiers: Array.getSomes(read) }
+  const { all, l1Client } = yield* deploymentChecks({ ...rollup, asProver: true })
+  const results = yield* Effect.provideService(examineAll(all), L1Client, l1Client)
+  const fault = results.find(({ result }) => result === "missing")
+  if (fault === undefined) return results
+  const reason = `L1 does not confirm ${fault.subject}: ${fault.reason}. For all findings, run ${wholeCheck}`
+  return yield* new InitStopped({ reason })
+}, waitingFor("L1 to confirm the rollup's contracts"))
+
+/** It makes no proof, so it names the most that the machine may cost. */
+const forecast = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<string> {
+  // Before a rollup's first block, its genesis stands for empty ones.
+  const orElse = () => LedgerSource.use(({ genesis }) => Effect.map(genesis, Array.of))
+  const { facts, hasBatches, outlook: { day: { profit } } } = yield* readOutlook(node, {
+    costs: { costPerHour: 0n, costPerProof: undefined },
+    speed: { proofTime: undefined, gasPerSecond: undefined, runs: 1, isService: true, isQuiet: true },
+    patience: { duration: "8 seconds", orElse }
+  })
+  const others = facts.otherProvers ? `beside ${countOf(facts.otherProvers, "other prover")}` : "as the only prover"
+  const isEmpty = facts.headers.every(({ proverGasUsed }) => proverGasUsed === 0n)
+  const situation = `${others}, ${isEmpty ? `with empty ${unitOf(hasBatches).many}` : "at the recent traffic"}`
+  return profit > 0n
+    ? `Proving should pay if your machine keeps up, and costs under ${shortAmount(profit)} a day. ` +
+      `That is what you earn after gas, ${situation}.`
+    : `Proving does not pay now: ${situation}, you lose ${shortAmount(-profit)} a day before your machine's cost.`
+}, (work) => {
+  const unknown = ({ message }: Error) => Effect.succeed(`It is unknown whether proving pays: ${message}.`)
+  return work.pipe(Effect.timeout("30 seconds"), Effect.catch(unknown), waitingFor("the rollup's recent blocks"))
+})
+
+const expectKeys = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): Step<void> {
+  const faults = yield* obstacles({ node, rollup })
+  if (faults.length === 0) return
+  const reason = rollup.developmentKeys && !node.proving.developmentKeys
+    ? "this rollup's proofs can be forged. To accept that on this testnet, add --development-keys"
+    : [...faults, "A link brings no program. Get the key folder from the rollup's team, and name it with --keys"].join("\n")
+  return yield* new InitStopped({ reason })
+})
+
+/** Fails if the node could not prove, or if L1 contradicts the file. */
+export const review = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): ScopedStep<Lines> {
+  yield* expectKeys(node, rollup)
+  const results = yield* check(node)
+  const governor = results.find(({ subject }) => subject === "the governor")?.reason ?? "unknown"
+  const warned = results.filter(({ severity }) => severity === "warning").map(({ subject }) => subject)
+    .filter((subject) => !rollup.mockProofs || subject !== "the verifiers' code")
+  const { bond, leaveDelay } = rollup.rollup.parameters
+  return [
+    `✓ Chain ${rollup.chainId} has lignum's contracts at ${rollup.registry}.`,
+    ...table([
+      ["  bond", `${exactEther(bond)}, returned ${spanText(1_000 * leaveDelay)} after you leave`],
+      ["  governor", governor],
+      ["  gas", explainBudgets(node)]
+    ]),
+    ...rollup.mockProofs ? [mockWarning] : [],
+    ...warned.length === 0 ? [] : [`WARNING about ${warned.join("; ")}: see ${wholeCheck}.`],
+    ...isDevelopmentChain(rollup.chainId) ? [] : explainOneProvider(node),
+    yield* forecast(node)
+  ]
+})

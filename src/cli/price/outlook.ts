@@ -1,0 +1,96 @@
+/**
+ * Gathers what a prover's outlook follows from: L1's market, the ledger's traffic, and the machine's speed.
+ */
+import { Duration, Effect, Option } from "effect"
+import { marketOf } from "../../chains/l1/account/L1Account.ts"
+import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
+import { accountOf } from "../../chains/l1/account/Signer.ts"
+import { proverGetters, readOne, registryGetters } from "../../chains/l1/contracts/Getters.ts"
+import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
+import type { Header } from "../../domain/Block.ts"
+import { rulesOf } from "../../domain/contracts/MarketRules.ts"
+import { updateGasOf } from "../../domain/fees/MeasuredGas.ts"
+import { lowTipAt, marketWithin } from "../../domain/outbox/Bid.ts"
+import { outlookOf, type OutlookOptions, paceOf, updateCostOf } from "../../domain/planning/Outlook.ts"
+import { hasSource } from "../../prover/node/hasSource.ts"
+import type { NodeConfig } from "../../prover/node/NodeConfig.ts"
+import { fetchOnce, witnessFilesFrom } from "../../prover/witnesses/LedgerFiles.ts"
+import { contractsIn } from "../support/proverAccount.ts"
+import type { Costs } from "./costs.ts"
+import { readGas } from "./gas.ts"
+import type { GasAssumptions } from "./lines.ts"
+import { sampleHeaders } from "./sample.ts"
+import { findSpeed, type SpeedOptions } from "./speed.ts"
+
+/** An operator may ask before it has a key. It then counts as a further prover. */
+const readMarket = Effect.fnUntraced(function*({ l1, rollup }: NodeConfig, { deployment }: RollupContracts) {
+  const own = l1.prover?.account ?? Option.getOrUndefined(yield* Effect.option(accountOf(l1)))
+  return yield* readL1("reading the rollup's provers and its newest checkpoint", async (client) => {
+    const { count, isRegistered } = proverGetters(deployment)
+    const isAmongThem = own !== undefined && await readOne(client, "latest", isRegistered(own))
+    const { headId, record } = registryGetters(deployment)
+    return {
+      newest: (await readOne(client, "latest", record(await readOne(client, "latest", headId)))).number,
+      otherProvers: await readOne(client, "latest", count) - Number(isAmongThem),
+      gasPrice: await marketOf(client),
+      ...await readGas(client, deployment, rollup)
+    }
+  })
+})
+
+export interface OutlookQuestion {
+  readonly costs: Costs
+  readonly speed: Omit<SpeedOptions, "hasBatches">
+  /** Default: those registered on L1. */
+  readonly otherProvers?: number | undefined
+  /** How long to wait for the ledger's blocks, and what to go by without them. */
+  readonly patience: {
+    readonly duration: Duration.Input
+    readonly orElse: () => Effect.Effect<ReadonlyArray<Header>, Error, LedgerSource>
+  }
+}
+
+export const readOutlook = Effect.fnUntraced(function*(node: NodeConfig, question: OutlookQuestion) {
+  const { rollup: { parameters }, settling } = node
+  const hasBatches = yield* hasSource(node)
+  const contracts = yield* contractsIn(node)
+  const market = yield* withL1Client(readMarket(node, contracts), contracts)
+  const rollup = { ...node.rollup, settlementGas: market.settlementGas }
+  const witnessFiles = yield* witnessFilesFrom({ ledger: node.ledger }, fetchOnce)
+  const { headers, ...speed } = yield* Effect.gen(function*() {
+    const wanted = { checkpointed: market.newest, blockTime: Duration.toMillis(rollup.blockTime), hasBatches }
+    const headers = yield* Effect.timeoutOrElse(sampleHeaders(yield* LedgerSource, wanted), question.patience)
+    return { headers, ...yield* findSpeed(node, contracts.deployment, headers, { ...question.speed, hasBatches }) }
+  }).pipe(Effect.provide(RemoteLedger.layer(node.ledger.url)), Effect.provideContext(witnessFiles))
+
+  const blockTime = (hasBatches ? paceOf(headers) : undefined) ?? Duration.toMillis(rollup.blockTime)
+  const { merge, mergeWork, submission, workers, workerTime } = speed
+  const gasPrice = marketWithin(settling, market.gasPrice)
+  const lowTip = lowTipAt(settling, gasPrice.baseFee)
+  const update = updateCostOf(rollup, settling, blockTime, gasPrice, lowTip)
+  const facts: OutlookOptions = {
+    ...question.costs,
+    proofTime: workerTime / workers,
+    otherWork: { merge: merge.blocks, submission: submission.blocks },
+    headers,
+    blockGas: rollup.blockGas,
+    blockTime,
+    pay: { shares: parameters.shares, mergeWork, bonus: parameters, minPot: parameters.market?.minPot },
+    otherProvers: question.otherProvers ?? market.otherProvers,
+    hasLedRuns: Boolean(rulesOf(parameters).leadTime),
+    turn: { workers, window: 1_000 * parameters.redundancyWindow },
+    update
+  }
+  const outlook = outlookOf(facts)
+  const l1: GasAssumptions = {
+    updateGas: updateGasOf(market.settlementGas, update.blocks),
+    gasOrigin: market.gasOrigin,
+    baseFee: gasPrice.baseFee,
+    priorityFee: outlook.day.offersLowTip ? lowTip : gasPrice.priorityFee,
+    suggestedPriorityFee: gasPrice.priorityFee
+  }
+  const atHighTip = outlookOf({ ...facts, update: updateCostOf(rollup, settling, blockTime, gasPrice) })
+  return { atHighTip, facts, fork: market.fork, hasBatches, l1, outlook, speed }
+})
