@@ -3,7 +3,7 @@
  */
 import { Schema } from "effect"
 import { Address, Bytes32 } from "lignum/domain"
-import { existsSync, readFileSync } from "node:fs"
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { BaseError, createWalletClient, type Hex, http, parseAbi, publicActions } from "viem"
@@ -42,6 +42,20 @@ export const readData = (name: string): string => {
   return readFileSync(inData(name), "utf8").trim()
 }
 
+/** Replaces a file in one step, so that a crash leaves its old or its new content. */
+export const writeData = (name: string, content: string | object): void => {
+  const draft = inData(`${name}.draft`)
+  const text = typeof content === "string" ? content : JSON.stringify(content, null, 2)
+  writeFileSync(draft, text, { mode: 0o600, flush: true })
+  renameSync(draft, inData(name))
+}
+
+/** Returns a file's text. Only the first start makes it. */
+export const madeOnce = async (name: string, make: () => Promise<string | object> | string): Promise<string> => {
+  if (!existsSync(inData(name))) writeData(name, await make())
+  return readData(name)
+}
+
 export const clientOf = (url: string, keyFile = "user.key") => {
   const account = privateKeyToAccount(readData(keyFile) as Hex)
   const transport = http(url, { timeout: 60_000 })
@@ -63,17 +77,24 @@ const BridgeFile = Schema.fromJsonString(Schema.Struct({
   creation: Bytes32
 }))
 
-/** anvil, geth's development mode, Sepolia and Hoodi. */
-const testChains = [31_337, 1_337, 11_155_111, 560_048]
+/** anvil's and geth's development chains. */
+export const localChains = [31_337, 1_337]
+
+/** With Sepolia and Hoodi. */
+const testChains = [...localChains, 11_155_111, 560_048]
+
+/** Fails on a chain whose ether has a value. */
+export const testChainOf = async (l1: Client): Promise<number> => {
+  const chainId = await l1.getChainId()
+  if (testChains.includes(chainId)) return chainId
+  throw new Error(`L1 has the chain id ${chainId}. This bridge is unaudited, so use anvil, Sepolia or Hoodi`)
+}
 
 /** Reads `data/bridge.json`, and connects to both chains with the account of a key file. */
 export const openBridge = async (keyFile?: string) => {
   const file = Schema.decodeSync(BridgeFile)(readData("bridge.json"))
   const l1 = clientOf(file.l1, keyFile)
-  const chainId = await l1.getChainId()
-  if (!testChains.includes(chainId)) {
-    throw new Error(`L1 has the chain id ${chainId}. This bridge is unaudited, so use anvil, Sepolia or Hoodi`)
-  }
+  const chainId = await testChainOf(l1)
   return { file, chainId, l1, l2: clientOf(file.l2, keyFile), l1Bridge: { address: file.l1Bridge, abi: l1Abi } }
 }
 export type Bridge = Awaited<ReturnType<typeof openBridge>>
@@ -94,6 +115,9 @@ export const repeat = async (step: () => Promise<boolean | string>, pause = 500)
     if (result !== false && result !== said) console.log(said = result)
   }
 }
+
+/** Waits without a word, because each program needs a moment to start. */
+export const until = (holds: () => Promise<unknown>): Promise<void> => repeat(() => holds().then(Boolean, () => false))
 
 /** Runs a program, and prints its failure without a stack. */
 export const main = (program: () => Promise<unknown>): Promise<unknown> =>

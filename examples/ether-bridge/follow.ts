@@ -23,7 +23,7 @@ const objectionTo = async ({ number, withdrawals = [] }: GetBlockReturnType): Pr
 let next: bigint | undefined
 
 await repeat(async () => {
-  await catchUp(engine)
+  await catchUp(engine, "blocks")
   const head = await getBlock(engine)
   // A new geth has no finalized block. Checking blocks again does no harm.
   next ??= await getBlock(engine, { blockTag: "finalized" }).then(({ number }) => number, () => 0n)

@@ -15,9 +15,10 @@ const send = async (client: Client, to: Hex, ether: string): Promise<Hex> => {
 export const play = async (bridge: Bridge): Promise<void> => {
   const { file, l1, l2 } = bridge
   const friend = clientOf(file.l2, "friend.key")
+  const before = await l2.getBalance(l2.account)
   console.log("The user deposits 3 ETH.")
   await send(l1, file.l1Bridge, "3")
-  await repeat(async () => await l2.getBalance(l2.account) > 0n || "waiting until L1 finalizes the deposit")
+  await repeat(async () => await l2.getBalance(l2.account) > before || "waiting until L1 finalizes the deposit")
   console.log(`The user has ${formatEther(await l2.getBalance(l2.account))} ETH on L2, and sends 2 ETH to a friend.`)
   await send(l2, friend.account.address, "2")
   console.log("The friend withdraws 1.5 ETH.")

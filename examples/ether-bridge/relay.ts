@@ -1,8 +1,9 @@
 /**
- * The relayer: `node relay.ts` delivers the deposits that L1 has finalized, in order. It stores nothing, because the
+ * The relayer: `node relay.ts` delivers the deposits that L1 has finalized, in order. It counts nothing, because the
  * L2's bridge counts the deliveries, and refuses any deposit but the next.
  */
 import { l2Bridge, main, openBridge, repeat } from "./bridge.ts"
+import { noteFinalBlock } from "./finality.ts"
 
 const mostAtOnce = 20n
 
@@ -14,7 +15,8 @@ await main(async () => {
   await repeat(async () => {
     const { baseFeePerGas, number: blockNumber } = await l2.getBlock()
     const first = await l2.readContract({ ...l2Bridge, functionName: "deliveredCount", blockNumber })
-    const page = { functionName: "depositsFrom", args: [first, mostAtOnce], blockTag: "finalized" } as const
+    const final = await noteFinalBlock(l1)
+    const page = { functionName: "depositsFrom", args: [first, mostAtOnce], blockNumber: final } as const
     const deposits = await l1.readContract({ ...l1Bridge, ...page })
     if (deposits.length === 0) return `delivered all final deposits: ${first}`
 
@@ -26,5 +28,5 @@ await main(async () => {
     const hash = await l2.writeContract({ ...l2Bridge, ...terms, functionName: "deliver", args: [first, deposits] })
     const { status } = await l2.waitForTransactionReceipt({ hash, timeout: 10_000, checkReplacement: false })
     return `delivery of the deposits ${first} to ${first + BigInt(deposits.length - 1)}: ${status}`
-  })
+  }, 1_000)
 })

@@ -1,7 +1,7 @@
 // @module-tag realtime
 /**
- * The ether bridge as its README runs it, on two real geths and anvil. In the second test, SP1's program `evm`, compiled
- * natively, judges each batch. The proofs on L1 are STAND-INS.
+ * The ether bridge as its README runs it, on real geths. The second test has anvil as its L1, which it reorganises. There,
+ * SP1's program `evm`, compiled natively, judges each batch. The proofs on L1 are STAND-INS.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
@@ -11,6 +11,7 @@ import { join } from "node:path"
 import { createWalletClient, getAddress, http, pad, parseAbi, parseEther, publicActions, testActions, toHex } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
+import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { hasGo } from "../../support/go.ts"
 import { hasRust } from "../../support/rust.ts"
@@ -32,7 +33,7 @@ const abi = parseAbi([
   "function withdraw(address to) payable",
   "function isPaid(uint256 id) view returns (bool)"
 ])
-const programs = ["sequencer", "sequencer-geth", "follower", "follower-geth", "relayer", "validator", "post", "prover-1", "prover-2"]
+const programs = ["sequencer", "sequencer-geth", "follower", "follower-geth", "relayer", "validator", "post", "prover"]
 const least = parseEther("0.001")
 const addressOf = (number) => getAddress(pad(toHex(0x10000 + number), { size: 20 }))
 
@@ -81,12 +82,21 @@ it.live.skipIf(!hasGo || !hasRust)(
     const read = (name) => readFileSync(at(`data/${name}`), "utf8").trim()
     const says = (text) => until(`a program says "${text}"`, () => said().includes(text), { within: "10 minutes" })
     const refusalOf = (command) => Effect.map(run(`${command} 2>&1 && echo accepted || true`), ({ stdout }) => stdout)
-    const kill = (...names) => names.forEach((name) => process.kill(Number(read(`${name}.pid`)), "SIGKILL"))
-    yield* keep(`${start} --keys judged ${anyPorts}`)
+    const kill = (...names) => names.forEach((name) => process.kill(Number(read(`logs/${name}.pid`)), "SIGKILL"))
+    const [port] = yield* freePorts(1)
+    const url = `http://127.0.0.1:${port}`
+    yield* keep(`anvil --port ${port} --block-time 1 --slots-in-an-epoch 4 --prune-history 256 --silent`)
+    yield* until("anvil answers", () => fetch(url))
+    yield* keep(`${start} --l1 ${url} --keys judged --l2-port 0`)
 
     yield* Effect.gen(function*() {
+      const faucet = walletOf(url, pad("0x01"))
+      for (const asking of [/send [\d.]+ ETH to (0x\w+)/i, /Send 1.1 ETH to (0x\w+), which creates the bridge/]) {
+        const [, address] = yield* until("it asks for ether", () => asking.exec(said()))
+        yield* wait(faucet.setBalance({ address, value: parseEther("10000") }))
+      }
       yield* says("The bridge runs")
-      assert.include(yield* refusalOf(`${play} ${anyPorts}`), "devnet is running")
+      assert.include(yield* refusalOf(`${play} ${anyPorts}`), "testnet is running")
       const file = JSON.parse(read("bridge.json"))
       const [l1, l2, follower] = [file.l1, file.l2, file.follower].map((url) => walletOf(url, read("user.key")))
       const deposit = (to, value, more = {}) => l1.writeContract({ address: file.l1Bridge, abi, functionName: "deposit", args: [to], value, ...more })
@@ -106,7 +116,7 @@ it.live.skipIf(!hasGo || !hasRust)(
       })
 
       // A deposit that L1 drops is never delivered.
-      const dropDeposit = yield* dropAfter(wait(deposit(addressOf(0), parseEther("7"))), 0)
+      const dropDeposit = yield* dropAfter(wait(deposit(addressOf(0), parseEther("7"))), 1)
       yield* Effect.sleep("4 seconds")
       yield* dropDeposit
       yield* mined(l1, l1.sendTransaction({ to: file.l1Bridge, value: parseEther("10") }))
@@ -115,14 +125,14 @@ it.live.skipIf(!hasGo || !hasRust)(
       // It burns all gas that it gets.
       const { contractAddress: refuser } = yield* mined(l2, l2.sendTransaction({ data: "0x60fe5f5360015ff3" }))
       const flood = [...Array.replicate(refuser, 40), ...Array.range(1, 40).map(addressOf)]
-      for (const [i, to] of flood.entries()) yield* wait(deposit(to, least, { nonce: 1 + i, gas: 200_000n }))
-      yield* mined(l1, deposit(addressOf(41), parseEther("1"), { nonce: 81 }))
+      for (const [i, to] of flood.entries()) yield* wait(deposit(to, least, { nonce: 2 + i, gas: 200_000n }))
+      yield* mined(l1, deposit(addressOf(41), parseEther("1"), { nonce: 82 }))
       yield* arrives(refuser)
       kill(...programs)
       assert.strictEqual(yield* arrives(addressOf(41)), parseEther("1"))
       const balances = yield* wait(Promise.all([refuser, ...Array.range(0, 40).map(addressOf)].map((address) => l2.getBalance({ address }))))
       assert.deepStrictEqual(balances, [40n * least, 0n, ...Array.replicate(least, 40)])
-      assert.notInclude(read("relayer.log"), "reverted")
+      assert.notInclude(read("logs/relayer.log"), "reverted")
 
       const leave = (ether) =>
         mined(l2, l2.writeContract({ address: l2Bridge, abi, functionName: "withdraw", args: [addressOf(50)], value: parseEther(ether) }))
@@ -135,21 +145,21 @@ it.live.skipIf(!hasGo || !hasRust)(
       yield* until("the validator serves that batch as open", open)
 
       // L1 drops the payment, and the command is killed as well.
-      const dropPayment = yield* Effect.scoped(Effect.tap(dropAfter(keep(finish), 82), says("L1 has paid. Waiting")))
+      const dropPayment = yield* Effect.scoped(Effect.tap(dropAfter(keep(finish), 83), says("L1 has paid. Waiting")))
       yield* dropPayment
       for (let i = 0; i < 2; i++) assert.include((yield* run(finish)).stdout, "L1 has paid 1.5 ETH")
       assert.strictEqual(yield* wait(l1.getBalance({ address: addressOf(50) })), parseEther("1.5"))
-      assert.strictEqual(yield* wait(l1.getBalance({ address: file.l1Bridge })), parseEther("109.5") + 80n * least)
+      assert.strictEqual(yield* wait(l1.getBalance({ address: file.l1Bridge })), parseEther("10.5") + 80n * least)
       assert.include(yield* refusalOf(withdraw), "usage: node withdraw.ts")
       assert.include(yield* refusalOf(withdraw.replace("HASH", pad("0x01"))), "the L2 has no transaction")
 
       // `check.ts` refuses each false start.
       const { input } = yield* wait(l1.getTransaction({ hash: file.creation }))
-      const poor = yield* mined(l1, l1.sendTransaction({ data: input, value: parseEther("99") }))
+      const poor = yield* mined(l1, l1.sendTransaction({ data: input, value: parseEther("0.9") }))
       const faults = {
         "the L2's bridge has other code": { relayer: l1.account.address },
         "was not made from L1Bridge.sol for this rollup": { registry: file.l1Bridge },
-        "start with 100 ETH, and L1 backs 99 ETH": { creation: poor.transactionHash, l1Bridge: getAddress(poor.contractAddress) },
+        "start with 1 ETH, and L1 backs 0.9 ETH": { creation: poor.transactionHash, l1Bridge: getAddress(poor.contractAddress) },
         "L1 has the chain id 1.": { l1: (yield* Anvil.start({ port: 0, chainId: 1 })).url }
       }
       // A copy, because the running programs read `bridge.json`.
@@ -169,9 +179,9 @@ it.live.skipIf(!hasGo || !hasRust)(
       const args = [82n, [{ to: l1.account.address, amount: parseEther("1000") }]]
       const invented = yield* mined(l2, thief.writeContract({ address: l2Bridge, abi, functionName: "deliver", args }))
       const theft = yield* leave("500")
-      yield* until("the follower objects", () => read("follower.log").includes(`block ${invented.blockNumber} is not final`))
+      yield* until("the follower objects", () => read("logs/follower.log").includes(`block ${invented.blockNumber} is not final`))
       assert.include(yield* refusalOf(withdraw.replace("HASH", theft.transactionHash)), "L1 refuses this withdrawal")
       assert.strictEqual((yield* wait(follower.getBlock({ blockTag: "finalized" }))).number, invented.blockNumber - 1n)
-    }).pipe(Effect.onError(() => Effect.sync(() => console.error(said(), ...programs.map((name) => `\n== ${name}\n${read(`${name}.log`).slice(-1_500)}`)))))
+    }).pipe(Effect.onError(() => Effect.sync(() => console.error(said(), ...programs.map((name) => `\n== ${name}\n${read(`logs/${name}.log`).slice(-1_500)}`)))))
   })
 )

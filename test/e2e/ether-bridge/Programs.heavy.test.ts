@@ -3,12 +3,11 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { execFileSync, spawnSync } from "node:child_process"
-import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs"
+import { execFileSync } from "node:child_process"
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { commitmentToVersionedHash, concat, createPublicClient, fromRlp, http, pad, parseEther, toHex, toRlp } from "viem"
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts"
-import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 import { freePorts } from "../../../src/platform/net/FreePorts.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { hasGo } from "../../support/go.ts"
@@ -67,17 +66,16 @@ it.live.skipIf(!hasGo)(
 )
 
 it.live(
-  "a start tells a running devnet from another program on an earlier devnet's port",
+  "a start refuses chains whose L1 it does not know, and --new moves them away",
   live(function*() {
     const { at, run } = yield* copied
     // These STAND-INS fail, so the start ends at its first use of geth.
     for (const name of ["geth", "prover"]) writeFileSync(at(`bin/${name}`), "#!/bin/sh\nexit 1\n", { mode: 0o755 })
-    writeFileSync(at("data/l1.url"), (yield* Anvil.start({ port: 0, chainId: 31_337 })).url)
-    const startAfter = (pid) => {
-      writeFileSync(at("data/l1.pid"), `${pid}\n`)
-      return Effect.map(run("node start.ts --l1-port 0 --l2-port 0 2>&1 || true"), ({ stdout }) => stdout)
-    }
-    assert.include(yield* startAfter(process.pid), "devnet is running")
-    assert.include(yield* startAfter(spawnSync("true").pid), "Starting L1 and the L2")
+    writeFileSync(at("data/genesis.json"), "earlier")
+    const start = (flags) => Effect.map(run(`node start.ts --l1-port 0 --l2-port 0 ${flags} 2>&1 || true`), (it) => it.stdout)
+    assert.include(yield* start(""), "Nothing is erased")
+    assert.include(yield* start("--new"), "Starting L1 and the L2")
+    const moved = readdirSync(at(".")).find((name) => name.endsWith("-data"))
+    assert.strictEqual(readFileSync(at(`${moved}/genesis.json`), "utf8"), "earlier")
   })
 )
