@@ -13,9 +13,10 @@ import { L1 } from "../../src/chains/l1/L1.ts"
 import { devnetPriceRule } from "../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { embeddedStore } from "../../src/prover/node/EmbeddedStore.ts"
 import { connectRoles, startRoles } from "../../src/prover/node/ProverNode.ts"
-import { FeeOptions } from "../../src/prover/roles/fees/FeeController.ts"
-import { AuditorOptions, RewardAuditor } from "../../src/prover/roles/auditor/RewardAuditor.ts"
-import { SettlerOptions } from "../../src/prover/roles/settler/Settler.ts"
+import { FeeOptions } from "../../src/prover/roles/fees/FeeOptions.ts"
+import { RewardAuditor } from "../../src/prover/roles/auditor/RewardAuditor.ts"
+import { AuditorOptions } from "../../src/prover/roles/auditor/Claims.ts"
+import { SettlerOptions } from "../../src/prover/roles/settler/SettlerOptions.ts"
 import * as MemoryTransport from "../../src/prover/rpc/MemoryTransport.ts"
 import * as ModelLedger from "../../src/laboratory/ModelLedger.ts"
 import * as ModelProofs from "../../src/laboratory/ModelProofs.ts"
@@ -26,6 +27,8 @@ import { yardstick } from "../Yardstick.ts"
 import type { HistoryOptions } from "./History.ts"
 import { longL1, slot } from "./LongL1.ts"
 import { fillStore } from "./store.ts"
+import { atAnyPrice, racing } from "../../test/support/roleOptions.ts"
+import { PlannerOptions } from "../../src/prover/roles/planner/PlannerOptions.ts"
 
 const account = toAddress(`0x${"11".repeat(20)}`)
 
@@ -72,7 +75,9 @@ const makeNode = ({ file, ...options }: Life) => {
     ModelLedger.layer({ length: 0 }),
     MemoryTransport.layer,
     Purchases.layerNone,
+    Layer.succeed(PlannerOptions, atAnyPrice),
     Layer.succeed(SettlerOptions, {
+      ...racing,
       blocksPerUpdate: 8,
       maxBlocks: 16,
       patience: "30 minutes",

@@ -8,11 +8,11 @@ import { settlementGasOf } from "../domain/fees/Quote.ts"
 import type { RollupConfig } from "../chains/JoinFile.ts"
 import { L1PollInterval } from "../chains/l1/view/Follower.ts"
 import { L1Config, ProvingConfig, SettlingConfig, WorkConfig } from "../prover/node/NodeConfig.ts"
-import { type RoleDecisions, roleSettings } from "../prover/node/RoleSettings.ts"
-import { FeeOptions } from "../prover/roles/fees/FeeController.ts"
-import { AuditorOptions } from "../prover/roles/auditor/RewardAuditor.ts"
-import { SettlerOptions, SettlerTick } from "../prover/roles/settler/Settler.ts"
-import { PlannerOptions } from "../prover/roles/planner/TreePlanner.ts"
+import { type RoleDecisions, type RoleOptions, roleSettings } from "../prover/node/RoleSettings.ts"
+import { FeeOptions } from "../prover/roles/fees/FeeOptions.ts"
+import { AuditorOptions } from "../prover/roles/auditor/Claims.ts"
+import { SettlerOptions, SettlerTick } from "../prover/roles/settler/SettlerOptions.ts"
+import { PlannerOptions } from "../prover/roles/planner/PlannerOptions.ts"
 import { usualUpdateSize } from "../rollup/config/RollupFile.ts"
 import { ModelChain } from "./ModelChain.ts"
 import { ModelLedger } from "./ModelLedger.ts"
@@ -79,4 +79,4 @@ const makeSettings = Effect.fnUntraced(function*(
 /** The options of all roles. */
 export const settingsLayer = (
   settings: OperatorSettings
-): Layer.Layer<SettlerOptions | FeeOptions, never, ModelChain | ModelLedger> => Layer.effectContext(makeSettings(settings))
+): Layer.Layer<RoleOptions, never, ModelChain | ModelLedger> => Layer.effectContext(makeSettings(settings))

@@ -38,14 +38,14 @@ export interface LedgerPlannerSettings {
   readonly maxAppended: number
   readonly mergersOf: (proof: Proof) => ReadonlyArray<Address>
   readonly sharing?: SharingSettings | undefined
-  /** The most blocks to prove beyond a quarantined one. Default: all. */
-  readonly beyondStop?: number | undefined
+  /** A node proves only so many blocks beyond a quarantined one. Default: all. */
+  readonly blocksPerUpdate?: number | undefined
   /** Default: an update waits for no further block. */
   readonly updates?: UpdateRule | undefined
   /** Whether the node pays for each proof that it begins (OC-8). */
   readonly buys?: boolean | undefined
   /** Whether the pay of later blocks may cover the loss on a block that holds them up (OC-8). */
-  readonly unblocksAtLoss?: boolean | undefined
+  readonly unblockAtLoss?: boolean | undefined
   /** The most blocks from an update's last block to its checkpoint (ST-2). Default: any number. */
   readonly maxHeaders?: number | undefined
   /** The longest time for a usual block with which the node books runs, in milliseconds (OC-7). Default: any. */

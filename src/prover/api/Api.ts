@@ -8,7 +8,7 @@ import { BlockNumber, ProverPrice } from "../../domain/Amount.ts"
 import { ProofId } from "../../domain/Hash.ts"
 import { Job, JobId, JobSpec, JobState } from "../jobs/Jobs.ts"
 import { Forgotten, JobDetails } from "../jobs/JobsDesk.ts"
-import { SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
+import { SettledRange } from "../roles/watcher/L1View.ts"
 import { Earning } from "../store/Store.ts"
 import { NodeState, StateChange } from "./NodeState.ts"
 

@@ -4,7 +4,7 @@
 import { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import type { ProofId } from "../../domain/Hash.ts"
-import type { SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
+import type { SettledRange } from "../roles/watcher/L1View.ts"
 import type { KeptProof } from "../roles/planner/TreePlanner.ts"
 import type { Forest, ForestBlock, ForestChange } from "./NodeState.ts"
 

@@ -11,7 +11,8 @@ import { FeeController } from "../roles/fees/FeeController.ts"
 import { TreePlanner } from "../roles/planner/TreePlanner.ts"
 import { ProverPool } from "../roles/pool/ProverPool.ts"
 import { Settler } from "../roles/settler/Settler.ts"
-import { CheckpointWatcher, type L1View } from "../roles/watcher/CheckpointWatcher.ts"
+import { CheckpointWatcher } from "../roles/watcher/CheckpointWatcher.ts"
+import { type L1View } from "../roles/watcher/L1View.ts"
 import type { Views } from "./sections.ts"
 
 /** Undefined unless the rollup has a source. */

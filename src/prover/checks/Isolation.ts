@@ -7,7 +7,8 @@ import type { Condition } from "../../domain/Condition.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { ProofExchange } from "../roles/exchange/ProofExchange.ts"
-import { CheckpointWatcher, type SettledRange } from "../roles/watcher/CheckpointWatcher.ts"
+import { CheckpointWatcher } from "../roles/watcher/CheckpointWatcher.ts"
+import { type SettledRange } from "../roles/watcher/L1View.ts"
 
 /** Isolated provers win the race by turns, so the newest update alone would switch the alarm on and off. */
 const recentUpdates = 3

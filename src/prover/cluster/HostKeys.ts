@@ -13,7 +13,7 @@ import { Jobs } from "../jobs/Jobs.ts"
 import { proofSystemOf } from "../jobs/ProofJobs.ts"
 import { ProvingHost } from "../jobs/ProvingWorker.ts"
 import { followOffice, type Office } from "../roles/settler/OfficeWatch.ts"
-import { SettlerOptions } from "../roles/settler/Settler.ts"
+import { SettlerOptions } from "../roles/settler/SettlerOptions.ts"
 
 interface Host {
   readonly name: string

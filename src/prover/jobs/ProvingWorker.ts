@@ -6,7 +6,7 @@ import { Clock, Context, type Duration, Effect, FiberHandle, FiberMap, FiberSet,
 import os from "node:os"
 import { limitFactor } from "../../domain/ProofTimes.ts"
 import { machineMebibytes } from "../../platform/process/MachineMemory.ts"
-import { RoleFibers } from "../../platform/process/RoleFibers.ts"
+import { runLoops } from "../../platform/process/RoleFibers.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { allSystems, ProvingFailed } from "../../proofs/ProofSystem.ts"
 import { logEvent } from "../../platform/telemetry/Log.ts"
@@ -77,7 +77,6 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
     Effect.gen(function*() {
       const jobs = yield* Jobs
       const systems = yield* allSystems
-      const fibers = yield* RoleFibers
       const { blockGas = Infinity, name, timeLimit, ...machine } = yield* ProvingHost
       const purchases = yield* Purchases
       const provers = new HostProvers(systems, machine)
@@ -217,13 +216,17 @@ export class ProvingWorker extends Context.Service<ProvingWorker, {
 
       const reportName = (isTaken: boolean) => observeIfWatched("the host's name", isTaken ? { _tag: "HostSuperseded", host: name } : undefined)
 
-      yield* fibers.fork(Stream.runForEach(host.revoked, stop))
-      yield* fibers.fork(Stream.runForEach(host.superseded, reportName))
-      yield* fibers.fork(Stream.runForEach(jobs.retries, () => Effect.andThen(restarts.hearRetry, resume.release)))
+      yield* runLoops({
+        "stop revoked jobs": Stream.runForEach(host.revoked, stop),
+        "watch the host's name": Stream.runForEach(host.superseded, reportName),
+        "hear retries": Stream.runForEach(jobs.retries, () => Effect.andThen(restarts.hearRetry, resume.release))
+      })
       yield* FiberHandle.run(intake, Effect.forever(takeMore))
-      yield* fibers.fork(provers.follow(resize))
-      yield* fibers.fork(FiberHandle.join(intake))
-      yield* fibers.fork(FiberMap.join(inHand))
+      yield* runLoops({
+        "follow the provers": provers.follow(resize),
+        "take jobs": FiberHandle.join(intake),
+        "do jobs": FiberMap.join(inHand)
+      })
 
       const drain = Effect.fn("ProvingWorker.drain")(function*(within: Duration.Input) {
         yield* change(() => ({ draining: true }))

@@ -14,7 +14,7 @@ import { ProofSystem } from "../../proofs/ProofSystem.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { asPart } from "../../platform/process/Part.ts"
 import { CheckpointWatcher, CheckpointWatcherRpcs } from "../roles/watcher/CheckpointWatcher.ts"
-import { FeeController, FeeControllerRpcs, type FeeOptions } from "../roles/fees/FeeController.ts"
+import { FeeController, FeeControllerRpcs } from "../roles/fees/FeeController.ts"
 import { watchedL1 } from "../../chains/l1/L1Watch.ts"
 import { Outbox, OutboxOptions } from "../roles/outbox/Outbox.ts"
 import { watchDatabase } from "./Outages.ts"
@@ -24,7 +24,8 @@ import { watchWorker } from "../roles/pool/WorkerAlarm.ts"
 import { ProverPool, ProverPoolRpcs } from "../roles/pool/ProverPool.ts"
 import { RewardAuditor, RewardAuditorRpcs } from "../roles/auditor/RewardAuditor.ts"
 import { RollupMemory, RollupView } from "../../chains/l1/RollupView.ts"
-import { Settler, SettlerOptions, SettlerRpcs } from "../roles/settler/Settler.ts"
+import { Settler, SettlerRpcs } from "../roles/settler/Settler.ts"
+import { SettlerOptions } from "../roles/settler/SettlerOptions.ts"
 import { layerUpgradeGossip } from "../roles/exchange/UpgradeGossip.ts"
 import { SystemsInUse } from "./SystemsInUse.ts"
 import { TreePlanner, TreePlannerRpcs } from "../roles/planner/TreePlanner.ts"
@@ -36,6 +37,7 @@ import type { Purchases } from "../store/Purchases.ts"
 import { Store } from "../store/Store.ts"
 import { NodeRpcs, NodeService } from "./NodeService.ts"
 import { type Child, supervise, type Supervisor, type SupervisorOptions } from "../../platform/process/Supervisor.ts"
+import { type RoleOptions } from "./RoleSettings.ts"
 
 /** The services that the roles need. */
 export type NodePorts =
@@ -47,8 +49,7 @@ export type NodePorts =
   | Purchases
   | Jobs
   | OutputCheck
-  | SettlerOptions
-  | FeeOptions
+  | RoleOptions
 
 /** Clients of all roles. */
 export type Roles = CheckpointWatcher | TreePlanner | ProverPool | ProofExchange | FeeController | Settler | RewardAuditor
@@ -109,7 +110,7 @@ export const provingWorker = (
     const built = yield* Layer.build(Layer.provideMerge(ProvingWorker.layer, RoleFibers.layer))
     const worker = Context.get(built, ProvingWorker)
     const fibers = Context.get(built, RoleFibers)
-    yield* fibers.fork(watchWorker(worker.changes))
+    yield* fibers.fork("watch the worker", watchWorker(worker.changes))
     onStart(worker)
     return fibers.failure
   })

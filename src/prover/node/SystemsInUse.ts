@@ -11,16 +11,17 @@ import { L1, type L1Unavailable, type ProofSystems, systemIdOf } from "../../cha
 import { askParameters } from "../../chains/l1/RulesInOffice.ts"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
-import { RoleFibers } from "../../platform/process/RoleFibers.ts"
+import { type RoleFibers, runLoops } from "../../platform/process/RoleFibers.ts"
 import { allSystems, type ProofSystem, systemsContext } from "../../proofs/ProofSystem.ts"
-import { SettlerOptions } from "../roles/settler/Settler.ts"
+import { SettlerOptions } from "../roles/settler/SettlerOptions.ts"
 import { followOffice, idOnL1, IsPaused, type Office, SpareSystems } from "../roles/settler/OfficeWatch.ts"
 import type { RollupView } from "../../chains/l1/RollupView.ts"
 import { keysNote, Store } from "../store/Store.ts"
 import { withParameters } from "./RoleSettings.ts"
+import { type PlannerOptions } from "../roles/planner/PlannerOptions.ts"
 
 type System = ProofSystem["Service"]
-type RoleRules = L1 | SettlerOptions
+type RoleRules = L1 | PlannerOptions | SettlerOptions
 type Systems = Effect.Success<typeof allSystems>
 
 interface Choice {
@@ -144,13 +145,13 @@ export class SystemsInUse extends Context.Service<SystemsInUse, {
   )
 
   /** Gives a role the systems in use, with their ids and the parameters on L1. The role fails when they change, so that it starts again with the new ones. */
-  static readonly forRole: Layer.Layer<ProofSystem | RoleRules, never, SystemsInUse | RoleFibers | RoleRules> = Layer.effectContext(
+  static readonly forRole: Layer.Layer<IsPaused | ProofSystem | RoleRules, never, SystemsInUse | RoleFibers | RoleRules> = Layer.effectContext(
     Effect.gen(function*() {
       const { all, changes } = yield* SystemsInUse
-      const { fork } = yield* RoleFibers
       const now = yield* Effect.orDie(Effect.flatMap(Stream.runHead(changes), Effect.fromOption))
       const changed = (next: Choice) => new SystemsChanged({ before: nameOf(now, all), now: nameOf(next, all) })
-      yield* fork(Stream.runForEach(changes, (next) => next === now ? Effect.void : Effect.fail(changed(next))))
+      const endAtChange = Stream.runForEach(changes, (next) => next === now ? Effect.void : Effect.fail(changed(next)))
+      yield* runLoops({ "follow the proof systems": endAtChange })
       return systemsContext(now.systems).pipe(
         Context.add(SpareSystems, all.filter((system) => !now.systems.includes(system))),
         Context.add(IsPaused, now.isPaused),

@@ -100,13 +100,13 @@ describe("a planner over the ledger", () => {
   })
 
   it("ND-4: proves only so far beyond a quarantined block", () => {
-    const made = planner(4, { beyondStop: 1 })
+    const made = planner(4, { blocksPerUpdate: 1 })
     made.quarantine(blockAtom(1))
     assert.deepStrictEqual(startedNumbers(made.decide(0, free)), [2])
   })
 
   it("ND-4: offers a program's function neither a quarantined block nor those far beyond it", () => {
-    const made = planner(4, { beyondStop: 1, customStrategy: (jobs) => jobs.toReversed() })
+    const made = planner(4, { blocksPerUpdate: 1, customStrategy: (jobs) => jobs.toReversed() })
     made.quarantine(blockAtom(1))
     assert.deepStrictEqual(startedNumbers(made.decide(0, free)), [2])
   })

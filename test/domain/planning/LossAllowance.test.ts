@@ -18,7 +18,7 @@ it("OC-3: the default is four hours of work, at the reservation price or else at
 
 /** Blocks without fees, so each loses its prover gas. */
 const losing = (...gases) => {
-  const planner = plannerWith({ unblocksAtLoss: true })
+  const planner = plannerWith({ unblockAtLoss: true })
   planner.resize({ capacity: 8 })
   for (const [i, proverGasUsed] of gases.entries()) planner.grow({ ref: ref(i + 1), proverFees: 0n, proverGasUsed }, 0)
   const decide = (left) => {

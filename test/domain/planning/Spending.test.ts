@@ -111,7 +111,7 @@ describe("OC-8: a buyer stops", () => {
 })
 
 describe("OC-8: with consent, a block that holds up the tip", () => {
-  const provenTo = (dear, now = patience, blocks = 12) => buyer({ blocks, dear, unblocksAtLoss: true }).play(now).provenTo.number
+  const provenTo = (dear, now = patience, blocks = 12) => buyer({ blocks, dear, unblockAtLoss: true }).play(now).provenTo.number
 
   it("is worth the pay behind it after the node's patience", () => {
     expect([patience - 1_000, patience].map((now) => provenTo({ 1: 5_000n }, now))).toEqual([0, 12])
@@ -132,30 +132,30 @@ describe("OC-8: with consent, a block that holds up the tip", () => {
 
   it("cannot use pay that has covered an earlier loss", () => {
     const dear = { 1: 5_000n, 2: 700n }
-    const { bought, play } = buyer({ blocks: 12, dear, unblocksAtLoss: true })
+    const { bought, play } = buyer({ blocks: 12, dear, unblockAtLoss: true })
     expect(play(patience, () => dear[2] = bought.includes(1) ? 5_000n : 700n).provenTo.number).toBe(1)
   })
 
   it("is not worth the pay behind a quarantined block", () => {
-    const { planner, play } = buyer({ dear: { 1: 5_000n }, unblocksAtLoss: true })
+    const { planner, play } = buyer({ dear: { 1: 5_000n }, unblockAtLoss: true })
     planner.quarantine({ from: 2, to: 3 })
     expect(play(patience).provenTo.number).toBe(0)
   })
 
   it("is not bought again while it is quarantined", () => {
-    const { planner, play } = buyer({ dear: { 1: 5_000n }, unblocksAtLoss: true })
+    const { planner, play } = buyer({ dear: { 1: 5_000n }, unblockAtLoss: true })
     planner.quarantine({ from: 0, to: 1 })
     planner.askAgain({ from: 0, to: 1 })
     expect(play(patience).provenTo.number).toBe(0)
   })
 
   it("stays within the allowance for losses", () => {
-    const withLeft = (left) => buyer({ blocks: 12, dear: { 1: 5_000n }, left, unblocksAtLoss: true }).play(patience)
+    const withLeft = (left) => buyer({ blocks: 12, dear: { 1: 5_000n }, left, unblockAtLoss: true }).play(patience)
     expect([4_399n, 4_400n].map((left) => withLeft(left).provenTo.number)).toEqual([0, 12])
   })
 
   it("stays within the budget", () => {
-    expect(buyer({ budget: 5_000n, dear: { 1: 5_000n }, unblocksAtLoss: true }).play(patience).provenTo.number).toBe(0)
+    expect(buyer({ budget: 5_000n, dear: { 1: 5_000n }, unblockAtLoss: true }).play(patience).provenTo.number).toBe(0)
   })
 })
 
@@ -174,7 +174,7 @@ describe("OC-8: a program's function that takes every job, the newest first", ()
   })
 
   it("stays within the allowance for losses", () => {
-    const withLeft = (left) => buyer({ customStrategy, blocks: 12, dear: { 1: 5_000n }, left, unblocksAtLoss: true }).play(patience)
+    const withLeft = (left) => buyer({ customStrategy, blocks: 12, dear: { 1: 5_000n }, left, unblockAtLoss: true }).play(patience)
     expect([4_399n, 4_400n].map((left) => withLeft(left).provenTo.number)).toEqual([0, 12])
   })
 })

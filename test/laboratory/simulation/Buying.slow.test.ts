@@ -93,7 +93,7 @@ virtual("OC-8: in a backlog, a budget for an update and a half settles all that 
 virtual("OC-8: with consent, a node buys expensive blocks to reach its pay behind them", () =>
   Effect.gen(function*() {
     const prices = { 2: 500_000n * gwei, 3: 500_000n * gwei }
-    const node = yield* startBuyer([5, 4], { settling, prices, planning: { unblocksAtLoss: true } })
+    const node = yield* startBuyer([5, 4], { settling, prices, planning: { unblockAtLoss: true } })
     yield* pass("3 minutes")
     expect(yield* idleOf(node)).toMatch(/block 2: it would cost/)
     yield* settledTo(24)

@@ -313,7 +313,7 @@ describe("small updates restart no clock", () => {
   virtual("a node warns of a checkpoint that has waited for `targetLag`, although pieces keep settling", () =>
     Effect.gen(function*() {
       yield* split
-      const watching = yield* startSharing(1, { blocksPerUpdate: 12, races: false, patience: Duration.minutes(2) })
+      const watching = yield* startSharing(1, { blocksPerUpdate: 12, when: "turns", patience: Duration.minutes(2) })
       yield* pass(30 * minute)
       expect(yield* alarmsOf(watching)).toEqual([])
       yield* pass(6 * minute)

@@ -138,7 +138,7 @@ describe("merged proofs", () => {
   virtual("ST-1: a proof of more blocks than an update may have does not keep a node from settling them", () =>
     Effect.gen(function*() {
       const proofs = { blockTime: () => Duration.seconds(1), mergeTime: Duration.seconds(1), maxAppended: 3, maxLeaves: 64 }
-      const other = yield* start(0, { proofs, settling: { blocksPerUpdate: 32, maxBlocks: 64, races: false } })
+      const other = yield* start(0, { proofs, settling: { blocksPerUpdate: 32, maxBlocks: 64, when: "turns" } })
       yield* until("32 blocks are merged", Effect.map(rangesOf(other), (ranges) => ranges.includes("0-32")))
       yield* start(1, { proofs, settling: { blocksPerUpdate: 4, maxBlocks: 16 } })
       yield* until("all 40 blocks are settled", Effect.map(said("StateUpdated"), (all) => all.at(-1)?.to.number === 40), { every: "10 seconds" })

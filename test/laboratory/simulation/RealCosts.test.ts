@@ -7,7 +7,7 @@ import { consensusAccount, sendAs } from "../../../src/laboratory/ModelConsensus
 import { ModelLedger } from "../../../src/laboratory/ModelLedger.ts"
 import { layer, makeOperator, simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { SettlingConfig } from "../../../src/prover/node/NodeConfig.ts"
-import { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
+import { SettlerOptions } from "../../../src/prover/roles/settler/SettlerOptions.ts"
 import { pass, virtual } from "./virtual.ts"
 import { said, until } from "./world.ts"
 

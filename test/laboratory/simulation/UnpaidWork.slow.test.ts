@@ -63,9 +63,9 @@ virtual("RW-6: a node counts an age bonus only once the reserve has it", () =>
 
 describe("OC-3: full blocks raise the price above a node's own", () => {
   const ledger = { length: 12, blockTime: Duration.seconds(30), demand: () => 64_000n }
-  const provesFirst = (unblocksAtLoss) =>
+  const provesFirst = (unblockAtLoss) =>
     Effect.gen(function*() {
-      const node = yield* makeOperator({ name: "alice", account: alice, planning: { ...asking(30n * gwei), unblocksAtLoss } })
+      const node = yield* makeOperator({ name: "alice", account: alice, planning: { ...asking(30n * gwei), unblockAtLoss } })
       yield* node.start
       yield* pass(15 * minute)
       return (yield* Ref.get(node.prover.begun)).includes(1)

@@ -7,7 +7,7 @@ import { sumOf } from "../../../src/domain/Amount.ts"
 import type { Address } from "../../../src/domain/Hash.ts"
 import { grossBudgetOf } from "../../../src/domain/outbox/NetBudget.ts"
 import type { L1Event } from "../../../src/chains/l1/Events.ts"
-import type { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
+import type { SettlerOptions } from "../../../src/prover/roles/settler/SettlerOptions.ts"
 import type { Mined, ModelBlock } from "../../../src/laboratory/ModelChain.ts"
 import { parameters } from "./World.ts"
 

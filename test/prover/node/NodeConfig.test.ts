@@ -8,7 +8,7 @@ import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { NodeConfigJson, readNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
 import { costsOf, setCosts } from "../../../src/prover/node/NodeService.ts"
 import { roleSettings } from "../../../src/prover/node/RoleSettings.ts"
-import { FeeOptions } from "../../../src/prover/roles/fees/FeeController.ts"
+import { FeeOptions } from "../../../src/prover/roles/fees/FeeOptions.ts"
 import { least, leastJoin } from "./configurations.ts"
 
 const inFolder = <A, E, R>(use: (folder: string, write: (config: unknown) => string) => Effect.Effect<A, E, R>) =>

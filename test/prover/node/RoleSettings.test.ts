@@ -5,9 +5,9 @@ import { Context, Duration, Effect } from "effect"
 import { decodeNodeConfig, SettlingConfig, WorkConfig } from "../../../src/prover/node/NodeConfig.ts"
 import { costsOf } from "../../../src/prover/node/NodeService.ts"
 import { roleSettings } from "../../../src/prover/node/RoleSettings.ts"
-import { AuditorOptions } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
+import { AuditorOptions } from "../../../src/prover/roles/auditor/Claims.ts"
 import { PlannerOptions } from "../../../src/prover/roles/planner/PlannerOptions.ts"
-import { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
+import { SettlerOptions } from "../../../src/prover/roles/settler/SettlerOptions.ts"
 import { least } from "./configurations.ts"
 
 const optionsOf = Effect.fnUntraced(function*(section, change) {
@@ -24,7 +24,7 @@ const gwei = 10n ** 9n
 const rows = {
   work: {
     reservationPrice: ["77", ({ planner }) => Effect.runSync(planner.reservationPrice), 77n],
-    unblockAtLoss: [false, ({ planner }) => planner.unblocksAtLoss, false],
+    unblockAtLoss: [false, ({ planner }) => planner.unblockAtLoss, false],
     lossAllowance: ["7 gwei", ({ planner }) => planner.lossAllowance(1n), 7n * gwei],
     strategy: ["greedy", ({ planner }) => planner.strategy, "greedy"],
     standBack: [false, ({ planner }) => planner.sharing.standsBack, false],
@@ -32,10 +32,10 @@ const rows = {
     peers: [peers, ({ planner }) => planner.peers, peers]
   },
   settling: {
-    when: ["turns", ({ settler }) => settler.races, false],
-    blocksPerUpdate: [7, ({ planner, settler }) => [settler.blocksPerUpdate, planner.mergeUpTo, planner.updates.blocksPerUpdate], [7, 7, 7]],
+    when: ["turns", ({ settler }) => settler.when, "turns"],
+    blocksPerUpdate: [7, ({ planner, settler }) => [settler.blocksPerUpdate, planner.blocksPerUpdate], [7, 7]],
     maxBlocks: [7, ({ planner, settler }) => [settler.maxBlocks, planner.maxBlocks], [7, 7]],
-    patience: ["7 seconds", ({ planner, settler }) => [Duration.toMillis(settler.patience), planner.updates.patience], [7_000, 7_000]],
+    patience: ["7 seconds", ({ planner, settler }) => [Duration.toMillis(settler.patience), planner.patience], [7_000, 7_000]],
     profitableOnly: [false, ({ settler }) => settler.profitableOnly, false],
     maxLoss: ["7 gwei", ({ settler }) => settler.maxLoss, 7n * gwei],
     maxFeePerGas: ["77 gwei", ({ settler }) => settler.maxFeePerGas, 77n * gwei],

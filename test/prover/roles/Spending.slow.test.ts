@@ -9,12 +9,13 @@ import { ModelChain } from "../../../src/laboratory/ModelChain.ts"
 import { transactionOf } from "../../../src/laboratory/ModelTransaction.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { connectRoles, startRoles } from "../../../src/prover/node/ProverNode.ts"
-import { AuditorOptions } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
-import { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
+import { AuditorOptions } from "../../../src/prover/roles/auditor/Claims.ts"
+import { SettlerOptions } from "../../../src/prover/roles/settler/SettlerOptions.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { account, firstRollup, gwei, Knobs, modelPorts, modelSettling } from "./model.ts"
 import { stubOf } from "../../support/stub.ts"
+import { usualClaims } from "../../support/roleOptions.ts"
 
 const worldWith = (settling) =>
   connectRoles.pipe(Layer.provideMerge(Layer.mergeAll(
@@ -164,7 +165,7 @@ virtual("RW-5: claims refill an account that has gas for three updates", () =>
     yield* Ref.set(knobs.gasPrice, gasPrice)
     yield* Ref.set(knobs.funds, 4n * pot)
     yield* startRoles().pipe(
-      Effect.provideService(AuditorOptions, { ...AuditorOptions.defaultValue(), claimAtLeast: pot })
+      Effect.provideService(AuditorOptions, { ...usualClaims, claimAtLeast: pot })
     )
     yield* pass(400)
     const { alarms, paid, tip } = yield* outcome

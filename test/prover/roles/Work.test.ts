@@ -9,7 +9,8 @@ import { defaultShares } from "../../../src/domain/contracts/Rewards.ts"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { connectRoles, startRoles } from "../../../src/prover/node/ProverNode.ts"
 import { sendAs } from "../../../src/laboratory/ModelConsensus.ts"
-import { PlannerOptions, TreePlanner } from "../../../src/prover/roles/planner/TreePlanner.ts"
+import { TreePlanner } from "../../../src/prover/roles/planner/TreePlanner.ts"
+import { PlannerOptions } from "../../../src/prover/roles/planner/PlannerOptions.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { prover } from "../../domain/builders.ts"
 import { assertDoing } from "./activity.ts"
@@ -34,7 +35,7 @@ const worldWith = (options: Partial<PlannerOptions>) =>
         strategy: "rendezvous",
         peers: [],
         hints: defaultHintRules,
-        mergeUpTo: 0,
+        blocksPerUpdate: 0,
         maxBlocks: 16,
         ...options
       })

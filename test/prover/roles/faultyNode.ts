@@ -15,7 +15,7 @@ import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { ProofSystem, ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
 import { openTables } from "../../../src/prover/node/EmbeddedStore.ts"
 import { connectRoles, startRoles } from "../../../src/prover/node/ProverNode.ts"
-import { PlannerOptions } from "../../../src/prover/roles/planner/TreePlanner.ts"
+import { PlannerOptions } from "../../../src/prover/roles/planner/PlannerOptions.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { portsWithoutTables } from "./model.ts"
@@ -148,6 +148,6 @@ export const withNode = (name, { grows = false, merges = false, workers = 1 }, t
       const trickle = Effect.forever(Effect.andThen(haltAfter(12, false), haltAfter(6, true)))
       yield* Effect.forkScoped(Effect.andThen(haltAfter(50, true), grows ? trickle : Effect.void))
       yield* Effect.forkScoped(Effect.forever(Effect.delay((yield* ModelChain).mine, "1 minute")))
-      const planning = { ...yield* PlannerOptions, mergeUpTo: merges ? 4 : 0 }
+      const planning = { ...yield* PlannerOptions, blocksPerUpdate: merges ? 4 : 0 }
       yield* Effect.provideService(Effect.ensuring(Effect.gen(() => test(node)), node.stop), PlannerOptions, planning)
     }).pipe(Effect.provide(portsWithoutTables)) as Effect.Effect<void, unknown, Scope.Scope>)

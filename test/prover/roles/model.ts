@@ -19,9 +19,9 @@ import type { ProofSystem, ProvingFailed } from "../../../src/proofs/ProofSystem
 import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
 import * as SqliteDatabase from "../../../src/prover/store/SqliteDatabase.ts"
 import { embeddedStore } from "../../../src/prover/node/EmbeddedStore.ts"
-import { FeeOptions } from "../../../src/prover/roles/fees/FeeController.ts"
+import { FeeOptions } from "../../../src/prover/roles/fees/FeeOptions.ts"
 import { CertificateCheck } from "../../../src/chains/l1/RollupView.ts"
-import { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
+import { SettlerOptions } from "../../../src/prover/roles/settler/SettlerOptions.ts"
 import { checkCertificate } from "../../../src/laboratory/Certificates.ts"
 import * as ModelChain from "../../../src/laboratory/ModelChain.ts"
 import * as ModelConsensus from "../../../src/laboratory/ModelConsensus.ts"
@@ -32,6 +32,7 @@ import type { ModelCall } from "../../../src/laboratory/ModelTransaction.ts"
 import { asSoleWriter, Fence } from "../../../src/prover/store/Fence.ts"
 import { Purchases } from "../../../src/prover/store/Purchases.ts"
 import { prover } from "../../domain/builders.ts"
+import { eagerRoles, racing } from "../../support/roleOptions.ts"
 
 export const account = prover(1)
 const stranger = prover(9)
@@ -179,6 +180,7 @@ const knobs = Effect.gen(function*() {
 })
 
 export const modelSettling = {
+  ...racing,
   blocksPerUpdate: 3,
   maxBlocks: 16,
   patience: "5 minutes",
@@ -223,6 +225,7 @@ const portsWith = <A, E>(store: Layer.Layer<A, E, ProofSystem>) =>
     Layer.provideMerge(store, world),
     Purchases.layerNone,
     Layer.effect(Fence, asSoleWriter(Fence)),
+    eagerRoles,
     Layer.succeed(SettlerOptions, modelSettling),
     Layer.succeed(CertificateCheck, checkCertificate),
     Layer.succeed(FeeOptions, {

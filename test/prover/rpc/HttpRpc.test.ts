@@ -9,7 +9,8 @@ import { type AddressInfo, createConnection } from "node:net"
 import { BlockNumber, ProverGas } from "../../../src/domain/Amount.ts"
 import { quote } from "../../../src/domain/fees/Quote.ts"
 import { devnetPriceRule as rule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
-import { FeeController, FeeControllerRpcs, PriceView } from "../../../src/prover/roles/fees/FeeController.ts"
+import { FeeController, FeeControllerRpcs } from "../../../src/prover/roles/fees/FeeController.ts"
+import { PriceView } from "../../../src/prover/roles/fees/PriceFollower.ts"
 import { callOverHttp, NodeUnreachable, serveOverHttp } from "../../../src/prover/rpc/HttpRpc.ts"
 
 const header = { number: BlockNumber.make(7), proverPrice: rule.floor, signalMultiplier: 1_000_000n }

@@ -12,12 +12,13 @@ import { L1 } from "../../../src/chains/l1/L1.ts"
 import { devnetPriceRule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { embeddedStore } from "../../../src/prover/node/EmbeddedStore.ts"
 import { connectRoles } from "../../../src/prover/node/ProverNode.ts"
-import { FeeOptions } from "../../../src/prover/roles/fees/FeeController.ts"
-import { SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
+import { FeeOptions } from "../../../src/prover/roles/fees/FeeOptions.ts"
+import { SettlerOptions } from "../../../src/prover/roles/settler/SettlerOptions.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import { Purchases } from "../../../src/prover/store/Purchases.ts"
 import type { fixedLedger } from "./fixedLedger.ts"
 import { sharedProofs } from "../../proofs/sharedProofs.ts"
+import { eagerRoles, racing } from "../../support/roleOptions.ts"
 
 /** The contracts on a fresh chain, with pots for all blocks. */
 export class Scene extends Context.Service<Scene, World>()("test/Scene") {}
@@ -40,7 +41,9 @@ export const realNode = (
       MemoryTransport.layer,
       Purchases.layerNone,
       Layer.provideMerge(embeddedStore(":memory:"), sharedProofs),
+      eagerRoles,
       Layer.succeed(SettlerOptions, {
+        ...racing,
         blocksPerUpdate: 2,
         maxBlocks: 2,
         patience: "5 minutes",

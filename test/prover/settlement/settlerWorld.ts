@@ -24,9 +24,11 @@ import { L1 } from "../../../src/chains/l1/L1.ts"
 import { devnetPriceRule } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
 import { connectRoles, startRoles } from "../../../src/prover/node/ProverNode.ts"
 import { ProofSystem, ProvingFailed } from "../../../src/proofs/ProofSystem.ts"
-import { FeeOptions } from "../../../src/prover/roles/fees/FeeController.ts"
-import { AuditorOptions, RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
-import { Settler, SettlerOptions } from "../../../src/prover/roles/settler/Settler.ts"
+import { FeeOptions } from "../../../src/prover/roles/fees/FeeOptions.ts"
+import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
+import { AuditorOptions } from "../../../src/prover/roles/auditor/Claims.ts"
+import { Settler } from "../../../src/prover/roles/settler/Settler.ts"
+import { SettlerOptions } from "../../../src/prover/roles/settler/SettlerOptions.ts"
 import * as MemoryTransport from "../../../src/prover/rpc/MemoryTransport.ts"
 import type { Database } from "../../../src/prover/store/Database.ts"
 import { layerSqlite } from "../../../src/platform/sql/Sqlite.ts"
@@ -36,6 +38,7 @@ import * as SqlStore from "../../../src/prover/store/SqlStore.ts"
 import { type Expected, isDoing } from "../roles/activity.ts"
 import { fixedLedger } from "./fixedLedger.ts"
 import { succeeds, until } from "../../support/until.ts"
+import { eagerRoles, racing } from "../../support/roleOptions.ts"
 
 const ledger = fixedLedger("settler", 4)
 const { blocks, genesis, genesisRef } = ledger
@@ -196,7 +199,9 @@ export const startNode = Effect.fnUntraced(function*(
         Layer.provideMerge(instantProofs),
         Layer.provideMerge(database)
       ),
+      eagerRoles,
       Layer.succeed(SettlerOptions, {
+        ...racing,
         blocksPerUpdate: 2,
         maxBlocks: 4,
         patience: "5 minutes",

@@ -27,7 +27,7 @@ import { Address, ProofId } from "../../../domain/Hash.ts"
 import { Hint } from "../../../domain/planning/Hint.ts"
 import { PlannerView } from "../../../domain/planning/PlannerView.ts"
 import { Proof, ProofSystemId, Statement } from "../../../domain/Proof.ts"
-import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { runLoops } from "../../../platform/process/RoleFibers.ts"
 import { tooLarge } from "../../../proofs/ProofFiles.ts"
 import { ProofInvalid, ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { ProvingHost } from "../../jobs/ProvingWorker.ts"
@@ -42,8 +42,6 @@ import { ChainFeed } from "./ChainFeed.ts"
 import { Planning } from "./Planning.ts"
 import { worth } from "../pool/ProverPool.ts"
 import { ProofFailure } from "../pool/ProofFailure.ts"
-
-export { PlannerOptions } from "./PlannerOptions.ts"
 
 /**
  * The proof is for blocks that this ledger does not have. They are still to come, were replaced (CP-4), or belong to another chain. The
@@ -154,10 +152,11 @@ const prefetchWitnesses = Effect.fnUntraced(function*({ parts: { pool, view } }:
   )
 })
 
-/** Takes over from the planner before this one, and then follows L1, the ledger and the pool. */
-const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
+/** Takes over from the planner before this one, and then plans again after each news. */
+const plan = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) {
   const { asked, pool } = planning.parts
-  const [watcher, fibers] = [yield* CheckpointWatcher, yield* RoleFibers]
+  const watcher = yield* CheckpointWatcher
+  const prefetcher = yield* HostPrefetcher
   // The first item only says that there may have been news before.
   const revisions = Stream.drop(yield* (yield* Database).news("revisions"), 1)
   const first = yield* firstOf(watcher.changes())
@@ -165,13 +164,14 @@ const follow = Effect.fnUntraced(function*(planning: Planning, feed: ChainFeed) 
   yield* asked.inherit()
   yield* pool.settled({ upTo: first.tip.number })
   yield* feed.startAt(first)
-  yield* fibers.fork(feed.watch())
-  yield* fibers.fork(Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)))
-  yield* fibers.fork(Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)))
-  yield* fibers.fork(Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)))
-  yield* fibers.fork(planning.followPrices())
-  const prefetcher = yield* HostPrefetcher
-  if (prefetcher !== undefined) yield* fibers.fork(prefetchWitnesses(planning, prefetcher))
+  yield* runLoops({
+    "follow the ledger": feed.watch(),
+    "follow L1": Stream.runForEach(watcher.changes(), (view) => feed.hearL1(view)),
+    "follow the pool": Stream.runForEach(pool.changes(), (status) => planning.hearPool(status)),
+    "hear of deleted proofs and inputs": Stream.runForEachArray(revisions, (what) => feed.hearRevisions(what)),
+    "follow the prices of bought proofs": planning.followPrices(),
+    "fetch witnesses ahead": prefetcher && prefetchWitnesses(planning, prefetcher)
+  })
   return yield* planning.run(() => feed.priceNews)
 })
 
@@ -182,10 +182,11 @@ export class TreePlanner extends Context.Service<TreePlanner, RoleShape<typeof T
   static readonly layer = Layer.effect(
     TreePlanner,
     Effect.gen(function*() {
-      const [proofs, store, fibers] = [yield* ProofSystem, yield* Store, yield* RoleFibers]
+      const proofs = yield* ProofSystem
+      const store = yield* Store
       const planning = yield* Planning.make
       // Other roles may start after this one. They are called from a loop, not while the role is built.
-      yield* fibers.fork(follow(planning, yield* ChainFeed.make(planning)))
+      yield* runLoops({ "plan": plan(planning, yield* ChainFeed.make(planning)) })
 
       return TreePlanner.of({
         offer: Effect.fn("TreePlanner.offer")(function*({ proof }) {

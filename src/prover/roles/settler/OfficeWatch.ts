@@ -27,7 +27,7 @@ export const SpareSystems = Context.Reference<ReadonlyArray<ProofSystem["Service
 })
 
 /** Whether the node lacks the keys in office. It then proves nothing. */
-export const IsPaused = Context.Reference<boolean>("lignum/IsPaused", { defaultValue: () => false })
+export class IsPaused extends Context.Service<IsPaused, boolean>()("lignum/IsPaused") {}
 
 const asking: RetryOptions<L1Unavailable> = {
   what: "ask L1 which proofs it takes",

@@ -21,16 +21,16 @@ import { OutboxBusy } from "../../../domain/outbox/Activity.ts"
 import { besideAssembly, redundantCost } from "../../../domain/planning/Buying.ts"
 import * as Redundant from "../../../domain/settling/RedundantProof.ts"
 import { blocksThatFit, planTurn, timeForBlocks, type TurnPlan } from "../../../domain/settling/TurnPlan.ts"
-import { RoleFibers } from "../../../platform/process/RoleFibers.ts"
+import { runLoops } from "../../../platform/process/RoleFibers.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { Wakeup } from "../../../platform/time/Wakeup.ts"
 import { allSystems, type ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Purchases } from "../../store/Purchases.ts"
 import { Store } from "../../store/Store.ts"
-import { FeeOptions } from "../fees/FeeController.ts"
+import { FeeOptions } from "../fees/FeeOptions.ts"
 import { makeOrObstacle } from "../outbox/OrObstacle.ts"
 import { Outbox } from "../outbox/Outbox.ts"
-import { PlannerOptions } from "../planner/TreePlanner.ts"
+import { PlannerOptions } from "../planner/PlannerOptions.ts"
 import { ProverPool } from "../pool/ProverPool.ts"
 import { ledgerUnit } from "../../../platform/telemetry/Speaker.ts"
 import { TurnProofs } from "./TurnProofs.ts"
@@ -131,7 +131,7 @@ export class RedundancyTurns {
   readonly run = Effect.fnUntraced(function*(this: RedundancyTurns, tick: Duration.Input) {
     const [rollup, wakeup, orObstacle] = [yield* RollupView, new Wakeup(), makeOrObstacle("make its redundant proof")]
     let shown: OpenTurn | undefined
-    yield* (yield* RoleFibers).fork(wakeup.follow(rollup.changes))
+    yield* runLoops({ "hear L1 for redundancy turns": wakeup.follow(rollup.changes) })
     return yield* wakeup.loop(Effect.gen({ self: this }, function*() {
       const { block, own } = yield* rollup.present
       const turns = this.#follow(own.turns)

@@ -17,13 +17,15 @@ import { roleSettings } from "../../../../src/prover/node/RoleSettings.ts"
 import { roleSurroundings } from "../../../../src/prover/node/ProverNode.ts"
 import { RoleFibers } from "../../../../src/platform/process/RoleFibers.ts"
 import { Alarms } from "../../../../src/platform/telemetry/Alarms.ts"
-import { FeeController, FeeOptions } from "../../../../src/prover/roles/fees/FeeController.ts"
+import { FeeController } from "../../../../src/prover/roles/fees/FeeController.ts"
+import { FeeOptions } from "../../../../src/prover/roles/fees/FeeOptions.ts"
 import { Settler } from "../../../../src/prover/roles/settler/Settler.ts"
 import { TreePlanner } from "../../../../src/prover/roles/planner/TreePlanner.ts"
 import { asSoleWriter, Fence } from "../../../../src/prover/store/Fence.ts"
 import { prover } from "../../../domain/builders.ts"
 import type { Decoder } from "../Decoder.ts"
 import { accountOf, startNode } from "./node.ts"
+import { IsPaused } from "../../../../src/prover/roles/settler/OfficeWatch.ts"
 
 const ledger = new DevnetLedgerConfig({})
 const { parameters, price } = NodeConfig.fields.rollup.fields
@@ -107,6 +109,7 @@ export const nodeConfig: Decoder = {
     const signer = privateKeyToAccount(toHex32(1n))
     const roles = Layer.mergeAll(FeeController.layer, Settler.layer, TreePlanner.layer).pipe(
       Layer.provideMerge(RoleFibers.layer),
+      Layer.provide(Layer.succeed(IsPaused, false)),
       Layer.provide(Layer.effect(Fence, asSoleWriter(Fence)))
     )
 

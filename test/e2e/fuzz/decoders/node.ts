@@ -55,7 +55,7 @@ export const startNode = Effect.fnUntraced(function*({ gossip = lonely, poll = "
       name: "fuzzed",
       account: accountOf(1),
       proofs: { blockTime: () => Duration.days(10_000) },
-      settling: { races: false, redundancy: false },
+      settling: { when: "turns", redundancy: false },
       l1Poll: poll,
       tick: "1 minute"
     })

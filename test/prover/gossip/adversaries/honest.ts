@@ -12,7 +12,8 @@ import type { Proof } from "../../../../src/domain/Proof.ts"
 import { type HintSigner as Signer, HintSigner, makeHintSigner } from "../../../../src/prover/gossip/HintSignature.ts"
 import type { Libp2pGossipOptions } from "../../../../src/prover/gossip/libp2p/Options.ts"
 import { type CutOff, ProofGossip } from "../../../../src/prover/gossip/ProofGossip.ts"
-import { ExchangeOptions, ProofExchange } from "../../../../src/prover/roles/exchange/ProofExchange.ts"
+import { ProofExchange } from "../../../../src/prover/roles/exchange/ProofExchange.ts"
+import { ExchangePace } from "../../../../src/prover/roles/exchange/ExchangePace.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
 import { defaultHintRules } from "../../../../src/domain/planning/Hint.ts"
 import { makeOperator } from "../../../laboratory/simulation/EagerOperator.ts"
@@ -64,7 +65,7 @@ export const honestNode = Effect.fnUntraced(function*(
   yield* operator.start.pipe(
     Effect.provideService(ProofGossip, gossip),
     Effect.provideService(HintSigner, signerOf(number)),
-    Effect.provideService(ExchangeOptions, { fetchEvery: "1 second", fetchPause: "200 millis", hintEvery: "2 seconds", hintLifetime: "10 seconds" })
+    Effect.provideService(ExchangePace, { fetchEvery: "1 second", fetchPause: "200 millis", hintEvery: "2 seconds", hintLifetime: "10 seconds" })
   )
   return { ...operator, gossip }
 })

@@ -59,7 +59,7 @@ const prepare = Effect.fnUntraced(function*(
     name,
     account: accounts[number - 1]!,
     proofs: { blockTime: () => provingTime },
-    settling: { blocksPerUpdate: 100, patience: "1 day", races: false },
+    settling: { blocksPerUpdate: 100, patience: "1 day", when: "turns" },
     planning: { strategy },
     l1Poll: "1 second"
   }).pipe(Effect.provideService(Clock.Clock, clock))

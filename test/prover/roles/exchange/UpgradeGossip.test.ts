@@ -4,8 +4,9 @@ import { TestClock } from "effect/testing"
 import { RollupView } from "../../../../src/chains/l1/RollupView.ts"
 import { lonely, ProofGossip } from "../../../../src/prover/gossip/ProofGossip.ts"
 import { layerUpgradeGossip } from "../../../../src/prover/roles/exchange/UpgradeGossip.ts"
-import { SettlerOptions } from "../../../../src/prover/roles/settler/Settler.ts"
+import { SettlerOptions } from "../../../../src/prover/roles/settler/SettlerOptions.ts"
 import { stubOf } from "../../../support/stub.ts"
+import { IsPaused } from "../../../../src/prover/roles/settler/OfficeWatch.ts"
 
 /** It can be installed from second 1,000 to second 4,600. */
 const named = { predecessors: 0, successor: { dueAt: 1_000n } }
@@ -28,6 +29,7 @@ const verdictsOf = (steps) => {
   return Effect.forEach(steps, play).pipe(
     Effect.provide(layerUpgradeGossip),
     Effect.provideService(ProofGossip, stubOf(lonely, { fetch: (_, judge) => judge() })),
+    Effect.provideService(IsPaused, false),
     Effect.provideService(RollupView, { present: Effect.sync(() => view) }),
     Effect.provideService(SettlerOptions, { parameters: { successionDelay: 3_600 } })
   )

@@ -22,7 +22,7 @@ const story = (name, steps, provers = 1) => {
 }
 
 const consenting = (planning = {}) => ({
-  planning: { unblocksAtLoss: true, updates: { blocksPerUpdate: 6, patience: 30_000 }, ...planning },
+  planning: { unblockAtLoss: true, blocksPerUpdate: 6, patience: 30_000, ...planning },
   l1Poll: "5 seconds",
   tick: "5 seconds"
 })

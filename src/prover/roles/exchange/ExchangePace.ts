@@ -1,0 +1,19 @@
+/**
+ * How often the proof exchange speaks to its peers.
+ */
+import { Context, type Duration } from "effect"
+
+export interface ExchangePace {
+  /** How often to ask peers for proofs that gossip may have lost, even if none seems to be missing. */
+  readonly fetchEvery: Duration.Input
+  /** The minimum time between two rounds of requests. */
+  readonly fetchPause: Duration.Input
+  /** How often to repeat this node's hint. */
+  readonly hintEvery: Duration.Input
+  /** How long a hint is valid. */
+  readonly hintLifetime: Duration.Input
+}
+
+export const ExchangePace = Context.Reference<ExchangePace>("lignum/ExchangePace", {
+  defaultValue: () => ({ fetchEvery: "1 minute", fetchPause: "2 seconds", hintEvery: "10 seconds", hintLifetime: "30 seconds" })
+})
