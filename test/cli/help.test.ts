@@ -32,7 +32,7 @@ describe("lignum --help", () => {
     const { stdout } = await lignumHere(["--help"])
     const groups = stdout.split("SUBCOMMANDS\n")[1]!.split("GLOBAL FLAGS")[0]!.trim().split("\n\n")
     const starts = groups.map((group) => /^to .*, start with `lignum (\w+).*\n {2}\1 /.exec(group)?.[1])
-    assert.deepStrictEqual(starts, ["devnet", "init", "configure", "validator"])
+    assert.deepStrictEqual(starts, ["devnet", "join", "configure", "validator"])
   })
 
   it.effect("fits 80 columns, loses no word to that, and shows an example or the commands before any flag", () =>

@@ -57,7 +57,7 @@ const table = Effect.gen(function*() {
 export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.flatMap(
   Effect.orDie(Effect.andThen(table, Database.use(({ read, sql }) => read(sql<{ body: string }>`SELECT body FROM operator_config`)))),
   ([row]) => Effect.mapError(Schema.decodeUnknownEffect(Body)(row?.body), () => new ConfigMissing())
-).pipe(Effect.tap(({ confined = {} }) => Effect.sync(() => confineAll(confined))))
+)
 
 const decodeOwner = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({
   deployment: Schema.Struct({ chainId: Deployment.fields.chainId, registry: Deployment.fields.registry }),
@@ -107,10 +107,9 @@ const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, Con
  */
 export const publish = (decided: OperatorSettings & Pick<SharedConfig, "deployment">) =>
   change(Effect.gen(function*() {
-    const confined = confinements()
     const first = { peerKey: decided.peerKey, secret: new Uint8Array(randomBytes(32)), publications: 0 }
     const { peerKey, publications, secret } = yield* Effect.orElseSucceed(read, () => first)
-    return new SharedConfig({ ...decided, confined, peerKey, secret, publications: publications + 1 })
+    return new SharedConfig({ ...decided, confined: confinements(), peerKey, secret, publications: publications + 1 })
   }))
 
 /** Changes the prices. Control hosts apply them at once. */
@@ -129,10 +128,16 @@ export const readdress = ({ bootstrap, ledger: url }: Addresses): Effect.Effect<
     return new SharedConfig({ ...rest, confined: confinements(), ledger: { ...ledger, url }, ...peers })
   })))
 
+/** The addresses for this host. The names from a link are confined here as on the first host. */
+export const takeAddresses = (config: SharedConfig): Addresses => {
+  confineAll(config.confined ?? {})
+  return addressesIn(config)
+}
+
 /** Keeps a host's addresses equal to those in the database. */
 export const followAddresses = Effect.fnUntraced(function*(addresses: NodeAddresses) {
   const heard = yield* (yield* Database).news("operator")
-  yield* Stream.runForEach(heard, () => Effect.flatMap(read, (config) => SubscriptionRef.set(addresses, addressesIn(config))))
+  yield* Stream.runForEach(heard, () => Effect.flatMap(read, (config) => SubscriptionRef.set(addresses, takeAddresses(config))))
 })
 
 /** Keeps a host's costs equal to those in the database, which `reprice` changes from any host. */

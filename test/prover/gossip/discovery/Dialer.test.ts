@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { multiaddr } from "@multiformats/multiaddr"
 import { Clock, Effect } from "effect"
 import { TestClock } from "effect/testing"
+import { confine } from "../../../../src/platform/net/Confined.ts"
 import { AddressBook, mostEntries } from "../../../../src/prover/gossip/discovery/AddressBook.ts"
 import { Dialer } from "../../../../src/prover/gossip/discovery/Dialer.ts"
 import { mostPlaces } from "../../../../src/prover/gossip/discovery/Places.ts"
@@ -79,6 +80,17 @@ describe("a stranger's addresses", () => {
       name("inbound", "stranger", "/dns/evil.example")
       yield* pass(120)
       assert.deepStrictEqual([world.dialled, answers], [["2.2.2.2"], []])
+    }))
+
+  it.effect("a link's peer is dialled only in its zones, and opens no other", () =>
+    Effect.gen(function*() {
+      confine("linked.example", ["public"])
+      const answers = [["10.0.0.1"], ["10.0.0.1", "2.2.2.2"]]
+      const names = { "linked.example": () => answers.shift() ?? ["10.0.0.1"] }
+      const { name, pass, world } = yield* start(["/dns4/linked.example/tcp/9000"], names)
+      name("bootstrap", "stranger", "/ip4/10.1.1.1")
+      yield* pass(20)
+      assert.deepStrictEqual(world.dialled, ["2.2.2.2"])
     }))
 
   it.effect("one source gets few places, also through the peers that it names", () =>

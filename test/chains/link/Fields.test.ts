@@ -1,0 +1,71 @@
+import { Option, Schema, type SchemaAST } from "effect"
+import { expect, it } from "vitest"
+import { JoinFile } from "../../../src/chains/JoinFile.ts"
+import { fieldClasses, fingerprintOf, publicPart } from "../../../src/chains/link/Fields.ts"
+import { isAmong } from "../../../src/platform/config/FollowedFile.ts"
+import { deriveLimits } from "../../../src/prover/node/NodeLimits.ts"
+import { linkOf, servedJoin } from "../../../src/rollup/link/Link.ts"
+import { alterationsOf, joinWith, keys, whole } from "./whole.ts"
+
+/** The entries of a list or of a record share their names. */
+const fieldsIn = (ast: SchemaAST.AST, name = ""): ReadonlyArray<string> => {
+  if (ast._tag === "Union") return ast.types.flatMap((type) => fieldsIn(type, name))
+  if (ast._tag === "Arrays") return [...ast.elements, ...ast.rest].flatMap((type) => fieldsIn(type, name))
+  if (ast._tag !== "Objects") return [name]
+  return [
+    ...ast.propertySignatures.flatMap((each) => fieldsIn(each.type, name === "" ? each.name : `${name}.${each.name}`)),
+    ...ast.indexSignatures.flatMap(({ type }) => fieldsIn(type, name))
+  ]
+}
+
+const classesOf = (field: string) => Object.keys(fieldClasses).filter((name) => isAmong(fieldClasses[name], field))
+
+it("each field of join.json has exactly one class, and each class names only fields", () => {
+  const fields = [...new Set(fieldsIn(Schema.toEncoded(JoinFile).ast))]
+  expect(fields).toEqual(expect.arrayContaining(["validators.url", "rollup.parameters.market.refunds.blockGas"]))
+  expect(fields.filter((field) => classesOf(field).length !== 1)).toEqual([])
+  expect(Object.values(fieldClasses).flat().filter((name) => !fields.some((field) => isAmong([name], field)))).toEqual([])
+})
+
+const altered = alterationsOf(whole).flatMap(({ field, json }) => {
+  return Option.toArray(Schema.decodeUnknownOption(JoinFile)(JSON.parse(JSON.stringify(json)))).map((join) => ({ field, join }))
+})
+
+it("an altered field changes the fingerprint, or the served file, as its class says", () => {
+  expect(altered.length).toBeGreaterThan(75)
+  // These two stand in for `rollup.settlementGas`.
+  const ofGas = /market\.(updateBlocks|refunds\.(updateGas|blockGas))$/
+  for (const { field, join } of altered.filter((each) => !ofGas.test(each.field))) {
+    const [kind] = classesOf(field)
+    expect(fingerprintOf(join) !== fingerprintOf(joinWith()), field).toBe(kind === "fingerprinted")
+    expect(servedJoin(join) === servedJoin(joinWith()), field).toBe(kind === "discarded")
+  }
+})
+
+it("a published link stays valid in every later version", () => {
+  expect(linkOf(joinWith())).toBe("http://team.example:4600/#38aa747bd8db13a39855ee7b63824113")
+})
+
+it("an upgrade of the refund leaves the link valid, and another name of a proof system does not", () => {
+  const refunds = [{ ...whole.rollup.parameters.market.refunds[0], updateGas: 848_000 }]
+  const repriced = joinWith({ rollup: { parameters: { market: { refunds } }, settlementGas: { update: "848000", block: "13887" } } })
+  expect(fingerprintOf(repriced)).toBe(fingerprintOf(joinWith()))
+  const renamed = new JoinFile({ ...joinWith(), proofSystems: { groth16: joinWith().proofSystems["stand-in"] } })
+  expect(fingerprintOf(renamed)).not.toBe(fingerprintOf(joinWith()))
+})
+
+it("no password is served, or printed in a link", () => {
+  const url = "https://user:secret@team.example/a"
+  const join = joinWith({
+    ledger: { url: [url, "https://b.example/?key=secret", "https://c.example"] },
+    validators: [{ publicKey: keys[0], url }]
+  })
+  expect(servedJoin(join) + linkOf(join)).not.toMatch(/secret|user|l1\.example|home/)
+  expect(publicPart(join)).toMatchObject({ ledger: { url: "https://c.example" }, validators: [{ url: "https://team.example/a" }] })
+})
+
+it("gas that L1's refund does not confirm raises no limit, also in a copied file", () => {
+  const costly = joinWith({ rollup: { settlementGas: { update: "776000000", block: "15887000" } } })
+  expect(deriveLimits(costly)).toEqual(deriveLimits(joinWith()))
+  expect(deriveLimits(costly).dailyBudget).toBeLessThan(10n ** 18n)
+})

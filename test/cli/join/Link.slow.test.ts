@@ -1,0 +1,157 @@
+// @module-tag realtime
+/** Commands with a link, whose server is a stand-in on loopback. L1 and the contracts are real. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { expect, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs"
+import { afterEach, vi } from "vitest"
+import { fieldClasses } from "../../../src/chains/link/Fields.ts"
+import { isAmong } from "../../../src/platform/config/FollowedFile.ts"
+import { followSettlements } from "../../../src/prover/followSettlements.ts"
+import { decodeNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
+import { alterationsOf } from "../../chains/link/whole.ts"
+import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
+import { bundledMain } from "../../support/command.ts"
+import { lignumHere } from "../lignum.ts"
+import { hasScript } from "../terminal.ts"
+import { machineIn } from "../up/team.ts"
+import { askedAmount, newMachine, ok, servedRollup } from "./rollup.ts"
+
+const test = (name, body) => it.live(name, () => Effect.provide(Effect.gen(body), NodeServices.layer))
+const run = (...words) => Effect.promise(() => lignumHere(words))
+
+afterEach(() => vi.unstubAllEnvs())
+
+test("no altered field changes a prover's limits, keys, program or private addresses", function*() {
+  const { json, l1, link, server, team } = yield* servedRollup
+  const folder = yield* temporaryFolder
+  const init = Effect.gen(function*() {
+    const files = ["--config", `${folder}/prover.json`, "--l1-key-file", team.at("l1.key"), "--keys", team.at("mock")]
+    const { code, stderr } = yield* run("init", "--join", link, "--l1", l1, "--development-keys", ...files)
+    const written = readdirSync(folder).map((name) => [name, JSON.parse(readFileSync(`${folder}/${name}`, "utf8"))])
+    for (const [name] of written) rmSync(`${folder}/${name}`)
+    return { code, stderr, written: Object.fromEntries(written) }
+  })
+  const { written: honest } = yield* init
+  expect(Object.keys(honest)).toEqual(["join.json", "join.link", "prover.json"])
+
+  const outcomes = { refused: 0, harmless: 0 }
+  for (const { field, json: altered } of alterationsOf(json)) {
+    server.answers["/join.json"] = altered
+    const { code, stderr, written } = yield* init
+    outcomes[code === 0 ? "harmless" : "refused"]++
+    if (code !== 0) {
+      expect(written, field).toEqual({})
+      expect(stderr, field).toMatch(/stale.*altered|does not follow the protocol|names no server/s)
+    } else if (isAmong([...fieldClasses.followed, "validators"], field)) {
+      expect(written["prover.json"], field).toEqual(honest["prover.json"])
+      expect(JSON.stringify(written), field).not.toContain("10.9.9.9")
+      expect(written["join.json"].validators[0].publicKey, field).toBe(json.validators[0].publicKey)
+    } else expect(written, field).toEqual(honest)
+  }
+  expect(outcomes.refused).toBeGreaterThan(70)
+  expect(outcomes.harmless).toBeGreaterThan(2)
+})
+
+test("commands and the library take a link, and a validator takes terms only with consent", function*() {
+  const { json, l1, l2, link, server } = yield* servedRollup
+  const state = yield* temporaryFolder
+  vi.stubEnv("XDG_STATE_HOME", state)
+  const copy = (name: string): string => `${state}/lignum/${link.slice(-32)}/${name}`
+
+  // A command without L1 leaves no unconfirmed values for the next one.
+  const parameters = { ...json.rollup.parameters, bond: "1" }
+  server.answers["/join.json"] = { ...json, rollup: { ...json.rollup, parameters } }
+  yield* run("check", "source", "--source", l2, "--join", link)
+  expect(existsSync(copy("join.json"))).toBe(true)
+  expect((yield* run("watch", "--join", link, "--l1", l1, "--once")).stderr).toMatch(/L1 does not confirm.*bond/s)
+  server.answers["/join.json"] = json
+  expect((yield* run("watch", "--join", link, "--l1", l2, "--once")).stderr).toMatch(/777/)
+  yield* ok("watch", "--join", link, "--l1", l1, "--once")
+
+  const flags = ["--join", link, "--source", l2, "--l1", l1, "--port", "0"]
+  const mirror = yield* (yield* newMachine).start("validator", "run", ...flags)
+  const [, mirrorUrl] = yield* mirror.says(/serves the ledger at (http[^\s,]+)/)
+  const passedOn = yield* Effect.promise(async () => (await fetch(new URL("join.json", mirrorUrl))).json())
+  expect(passedOn).toEqual({ ...json, l1: {}, proving: { keys: ["keys"] } })
+  yield* mirror.stop("SIGTERM")
+
+  delete server.answers["/join.json"]
+  yield* ok("check", "deployment", link, "--l1", l1, "--as-prover")
+  expect(yield* ok("config", "show", "--join", link, "--l1", l1, "--data", state)).toContain(copy("join.json"))
+  const node = yield* decodeNodeConfig({ join: link, data: state, l1: { url: l1 } }, "the options")
+  expect(`${node.rollup.parameters.bond}`).toBe(json.rollup.parameters.bond)
+  yield* Layer.build(followSettlements({ join: link, l1 }))
+
+  const change = { fromBatch: 900, floor: "2000000 wei", ceiling: "8000000 wei", blockGas: 30_000_000, blockTime: "6 seconds" }
+  server.answers["/offer"] = { terms: [change], newest: 3 }
+  const accept = ["terms", "accept", "--join", link]
+  const unasked = yield* run(...accept)
+  expect(unasked).toMatchObject({ code: 2, stdout: expect.stringMatching(/0\.001 gwei.*accepted\n900 +0\.002 gwei.*new/) })
+  expect(existsSync(copy("terms.json"))).toBe(false)
+  yield* ok(...accept, "--yes")
+  server.answers["/offer"] = { terms: [{ ...change, floor: "0.001 gwei" }] }
+  expect((yield* run(...accept, "--yes")).stderr).toMatch(/has other changes/)
+  expect(JSON.parse(readFileSync(copy("terms.json"), "utf8")).changes).toEqual([change])
+})
+
+test("`join` asks first, waits for its amount, bonds once, and never bonds a prover that has left", function*() {
+  const { bonds, chain, fund, join, server } = yield* servedRollup
+  const stranger = yield* newMachine
+  const unasked = yield* stranger.run(...join)
+  expect(unasked).toMatchObject({ code: 2, text: expect.stringMatching(/bond .*returned 24 h[^]*proving[^]*add --yes/i) })
+  expect((yield* stranger.run(...join, "--yes", "--max-bond", "1 gwei")).text).toMatch(/add --max-bond "[\d.]+ ETH"/)
+  expect(readdirSync(stranger.folder)).toEqual([])
+
+  const first = yield* stranger.start(...join, "--yes")
+  const [, amount, account] = yield* first.says(askedAmount)
+  expect((yield* stranger.run(...join)).text).toContain("already")
+  yield* fund(account, amount)
+  yield* first.says(/Registered[^]*NodeRunning/)
+  expect(first.text().split("NodeRunning")[0].split(/\s+/).length).toBeLessThan(300)
+  expect(yield* first.stop("SIGTERM")).toBe(0)
+
+  yield* server.close
+  const runsOnly = Effect.gen(function*() {
+    const again = yield* stranger.start(...join, "--yes")
+    yield* again.says(/NodeRunning/)
+    expect([again.text(), yield* bonds]).toEqual([expect.not.stringMatching(/Back up|send /), 1])
+    return again.text()
+  }).pipe(Effect.scoped)
+  yield* runsOnly
+  yield* fund(account, "5")
+  const config = ["--config", stranger.at("prover.json"), "--l1-confirmations", "1"]
+  yield* ok("leave", ...config)
+  yield* Effect.promise(() => chain.increaseTime({ seconds: 86_401 }).then(() => chain.mine({ blocks: 1 })))
+  yield* ok("withdraw", ...config)
+  // L1 alone must show it.
+  rmSync(stranger.at("prover"), { recursive: true })
+  expect(yield* runsOnly).toContain("has left")
+})
+
+it.live.skipIf(!hasScript)("in a terminal, `join` needs no flag, and no one once it waits for ether", () =>
+  Effect.gen(function*() {
+    const { bonds, fund, l1, link } = yield* servedRollup
+    const env = { ...process.env, LIGNUM_API_PORT: "0", LIGNUM_GOSSIP_LISTEN: "127.0.0.1:0", TERM: "xterm" }
+    const command = `stty cols 200; exec "${process.execPath}" "${bundledMain()}" join "${link}"`
+    const stranger = machineIn(yield* temporaryFolder, ["script"], env)
+    const terminal = yield* stranger.start("-qec", command, "/dev/null")
+    const answers = [
+      [/JSON-RPC address/, l1],
+      [/Accept them on this testnet/, "yes"],
+      [/New password/, "horse"],
+      [/The same password/, "horse"],
+      [/Lock a bond/, "yes"],
+      [/Password of/, "horse"]
+    ]
+    for (const [question, answer] of answers) {
+      yield* terminal.says(question)
+      terminal.child.stdin.write(`${answer}\r`)
+    }
+    const [, amount, account] = yield* terminal.says(askedAmount)
+    yield* fund(account, amount)
+    yield* terminal.says(/NodeRunning/)
+    expect([yield* bonds, stranger.read("l1.key")]).toEqual([1, expect.stringContaining("crypto")])
+    terminal.child.stdin.write("\u0003")
+    expect(yield* terminal.ended).toBe(0)
+  }).pipe(Effect.provide(NodeServices.layer)))
