@@ -6,6 +6,7 @@ import { Command, Flag } from "effect/cli"
 import logUpdate from "log-update"
 import { readJoinFile } from "../chains/JoinFile.ts"
 import { joinPathOf } from "../chains/link/Copy.ts"
+import { linkOf } from "../rollup/link/Link.ts"
 import { followLink } from "../chains/link/Follower.ts"
 import { RunningJoin } from "../chains/RunningJoin.ts"
 import { l1Variable } from "../chains/UrlsVariable.ts"
@@ -111,6 +112,8 @@ export const watch = Command.make(
       const { routes, status } = yield* startWatch(options)
       const page = Option.isSome(port) ? yield* listenHttp(routes, { host, port: port.value }, streamLimits) : undefined
       if (page !== undefined) yield* Effect.logInfo(`serves the rollup's page at ${page}`)
+      // No validator of a sequencer's rollup has a server.
+      if (page !== undefined && join.source === undefined) yield* Effect.logInfo(`its link is ${linkOf(join, page)}`)
       yield* tellServiceManager
       const statuses = Stream.fromEffectSchedule(status, Schedule.spaced("500 millis")).pipe(
         Stream.filter(() => !isBackedUp(process.stdout))

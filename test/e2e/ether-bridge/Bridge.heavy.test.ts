@@ -182,6 +182,8 @@ it.live.skipIf(!hasGo || !hasRust)(
       yield* until("the follower objects", () => read("logs/follower.log").includes(`block ${invented.blockNumber} is not final`))
       assert.include(yield* refusalOf(withdraw.replace("HASH", theft.transactionHash)), "L1 refuses this withdrawal")
       assert.strictEqual((yield* wait(follower.getBlock({ blockTag: "finalized" }))).number, invented.blockNumber - 1n)
-    }).pipe(Effect.onError(() => Effect.sync(() => console.error(said(), ...programs.map((name) => `\n== ${name}\n${read(`logs/${name}.log`).slice(-1_500)}`)))))
+    }).pipe(
+      Effect.onError(() => Effect.sync(() => console.error(said(), ...programs.map((name) => `\n== ${name}\n${read(`logs/${name}.log`).slice(-1_500)}`))))
+    )
   })
 )
