@@ -1,7 +1,7 @@
 /**
  * A central queue that also merges: a free worker takes the oldest merge whose parts are proven, or else the oldest block.
  */
-import { BinaryHeap } from "../src/domain/BinaryHeap.ts"
+import TinyQueue from "tinyqueue"
 import type { Range } from "../src/domain/planning/Atom.ts"
 import { type BlockToProve, mergeTime } from "./RaceModel.ts"
 
@@ -22,9 +22,9 @@ export const mergingQueue = (
   mergeUpTo: number,
   mergeWork: number = mergeTime
 ): ReadonlyArray<number> => {
-  const free = new BinaryHeap<number>((a, b) => a > b)
-  const running = new BinaryHeap<Running>((a, b) => a.endsAt < b.endsAt)
-  const merges = new BinaryHeap<Range>((a, b) => a.to < b.to)
+  const free = new TinyQueue<number>([], (a, b) => b - a)
+  const running = new TinyQueue<Running>([], (a, b) => a.endsAt - b.endsAt)
+  const merges = new TinyQueue<Range>([], (a, b) => a.to - b.to)
   /** The merges of which one part is proven. */
   const halves = new Set<string>()
   const wholeAt: Array<number> = []
@@ -41,14 +41,14 @@ export const mergingQueue = (
     else halves.add(`${start}+${length}`)
   }
 
-  while (next < blocks.length || running.size > 0 || merges.size > 0) {
+  while (next < blocks.length || running.length > 0 || merges.length > 0) {
     const arrivesAt = blocks[next]?.arrivesAt ?? Infinity
-    if (free.size > 0 && (merges.size > 0 || arrivesAt <= now)) {
+    if (free.length > 0 && (merges.length > 0 || arrivesAt <= now)) {
       const speed = free.pop()!
       const task = merges.pop() ?? { from: next, to: ++next }
       const work = task.to - task.from > 1 ? mergeWork : blocks[task.from]!.work
       running.push({ ...task, speed, endsAt: now + work / speed })
-    } else if (free.size > 0 && arrivesAt < (running.first?.endsAt ?? Infinity)) now = arrivesAt
+    } else if (free.length > 0 && arrivesAt < (running.peek()?.endsAt ?? Infinity)) now = arrivesAt
     else {
       const ended = running.pop()!
       now = ended.endsAt

@@ -7,7 +7,7 @@
  * sockets and worker threads have no place in virtual time; SQLite does, for `node:sqlite` answers at once.
  */
 import { Clock, Duration, Effect, Exit, Function, Random, Scheduler, Schema } from "effect"
-import { BinaryHeap } from "../domain/BinaryHeap.ts"
+import TinyQueue from "tinyqueue"
 
 /** Nothing can go on and nothing sleeps: the program waits for the world outside, or for itself. Give it a model of what it waits for. */
 export class VirtualDeadlock extends Schema.TaggedError<VirtualDeadlock>()("VirtualDeadlock", { at: Schema.Finite }) {
@@ -57,10 +57,10 @@ interface Sleep {
   over: boolean
 }
 
-const isBefore = (a: Sleep, b: Sleep) => a.at < b.at || (a.at === b.at && a.order < b.order)
+const byTime = (a: Sleep, b: Sleep): number => a.at - b.at || a.order - b.order
 
 /** Takes the earliest sleep that is not over. */
-const takeEarliest = (sleeps: BinaryHeap<Sleep>): Sleep | undefined => {
+const takeEarliest = (sleeps: TinyQueue<Sleep>): Sleep | undefined => {
   let sleep = sleeps.pop()
   while (sleep?.over === true) sleep = sleeps.pop()
   return sleep
@@ -92,7 +92,7 @@ export const runVirtual = async <A, E>(
   { outside, seed, start = 0, step = (work) => work() }: VirtualTimeOptions
 ): Promise<Exit.Exit<A, E>> => {
   const ready = new RunQueue()
-  const sleeps = new BinaryHeap<Sleep>(isBefore)
+  let sleeps = new TinyQueue<Sleep>([], byTime)
   let now = start
   let order = 0
   let interrupted = 0
@@ -112,8 +112,8 @@ export const runVirtual = async <A, E>(
           sleep.over = true
           // It may stay in the heap until its time comes, and must not keep its fiber until then.
           sleep.wake = Function.constVoid
-          if (++interrupted <= mostKept || 2 * interrupted <= sleeps.size) return
-          sleeps.keep(({ over }) => !over)
+          if (++interrupted <= mostKept || 2 * interrupted <= sleeps.length) return
+          sleeps = new TinyQueue(sleeps.data.filter(({ over }) => !over), byTime)
           interrupted = 0
         })
       })

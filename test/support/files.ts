@@ -37,6 +37,5 @@ export const encodings = {
   "UTF-8 with its mark": (text) => Buffer.from(`\ufeff${text}`),
   "Windows line ends": (text) => Buffer.from(text.replaceAll("\n", "\r\n")),
   "UTF-16 of PowerShell": (text) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le"),
-  "UTF-16 without a mark": (text) => Buffer.from(text, "utf16le"),
   "big-endian UTF-16": (text) => Buffer.from(`\ufeff${text}`, "utf16le").swap16()
 }

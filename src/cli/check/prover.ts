@@ -1,6 +1,7 @@
 /**
  * `lignum check prover`: tells the implementer of a proof system by command what it lacks.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Context, Effect, Option, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { createReadStream, statSync } from "node:fs"
@@ -18,7 +19,6 @@ import { typedFlag } from "../support/typedFlag.ts"
 import { checkPurse } from "./CheckPurse.ts"
 import { report } from "./Findings.ts"
 import { proverChecks } from "./ProverChecks.ts"
-import { decodeText } from "../../platform/config/SmallFile.ts"
 import { UrlsText } from "../../chains/JoinFile.ts"
 import { l1Variable, ledgerVariable } from "../../chains/UrlsVariable.ts"
 import { urlList } from "../support/urlFlags.ts"
@@ -44,7 +44,7 @@ const readWitnessesText = async (file: string): Promise<string> => {
   // A pipe has no size.
   const bytes = await buffer(createReadStream(file, { end: maxWitnessesBytes }))
   if (bytes.length > maxWitnessesBytes) throw tooLarge
-  return decodeText(bytes)
+  return legacyHookDecode(bytes)
 }
 
 const readWitnesses = (file: string) =>

@@ -1,11 +1,11 @@
 /**
  * Writes the operator's cost of proving into a node's configuration file. All else in the file stays.
  */
+import { getBOMEncoding, legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, Option } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import { complete } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, parseDocument } from "../../platform/config/ConfigurationFile.ts"
-import { decodeText, encodingOf } from "../../platform/config/SmallFile.ts"
 import { writeDurably } from "../../platform/files/DurableFile.ts"
 
 /** Texts that may have the new cost in the right place. */
@@ -22,8 +22,8 @@ const editsOf = (text: string, cost: bigint): ReadonlyArray<string> => {
 
 /** Encodes a text like the file that it came from. */
 const encodeLike = (original: Uint8Array, text: string): Uint8Array => {
-  const encoding = encodingOf(original)
-  if (!encoding.startsWith("utf-16")) return Buffer.from(text)
+  const encoding = getBOMEncoding(original)
+  if (encoding === null || encoding === "utf-8") return Buffer.from(text)
   const bytes = Buffer.from(`\ufeff${text}`, "utf16le")
   return encoding === "utf-16be" ? bytes.swap16() : bytes
 }
@@ -33,7 +33,7 @@ export const saveCost = Effect.fnUntraced(function*(path: string, cost: bigint) 
   const file = yield* fs.realPath(path)
   const bytes = yield* fs.readFile(file)
   const wanted = complete({ flagging: { provingCost: `${cost}` } }, (yield* parseDocument(path, bytes)).json)
-  for (const text of editsOf(decodeText(bytes), cost)) {
+  for (const text of editsOf(legacyHookDecode(bytes), cost)) {
     const edited = yield* Effect.option(parseDocument(path, new TextEncoder().encode(text)))
     if (!Option.exists(edited, ({ json }) => isDeepStrictEqual(json, wanted))) continue
     // The file may have a provider's key in an address, so the new one gets the same permissions.

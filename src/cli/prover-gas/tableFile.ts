@@ -1,10 +1,11 @@
 /**
  * Reads and writes prover gas tables.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, Schema } from "effect"
 import { dirname } from "node:path"
 import { decodeProverGasTable, encodeProverGasTable, type ProverGasTable, ProverGasTableUnusable } from "../../devnet/payments/ProverGasTable.ts"
-import { decodeText, readSmallFile } from "../../platform/config/SmallFile.ts"
+import { readSmallFile } from "../../platform/config/SmallFile.ts"
 import { writeDurably } from "../../platform/files/DurableFile.ts"
 
 /** The table cannot be written to this file. Nothing was changed. */
@@ -20,7 +21,7 @@ export class TableNotWritable extends Schema.TaggedError<TableNotWritable>()("Ta
 /** Reads and validates a table. */
 export const readProverGasTable = Effect.fnUntraced(function*(file: string) {
   const bytes = yield* Effect.mapError(readSmallFile(file), (reason) => new ProverGasTableUnusable({ source: file, reason }))
-  return yield* Effect.fromResult(decodeProverGasTable(decodeText(bytes), file))
+  return yield* Effect.fromResult(decodeProverGasTable(legacyHookDecode(bytes), file))
 })
 
 /** Fails unless a table can be written to this file. It is checked before minutes are spent on measuring. */

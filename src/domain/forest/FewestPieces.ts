@@ -6,7 +6,7 @@
  * those pieces are certain (as in a Viterbi decoder). Solved boundaries are kept. An added piece invalidates only the boundaries
  * whose best tiling it may change, and the next question solves them again.
  */
-import { BinaryHeap } from "../BinaryHeap.ts"
+import TinyQueue from "tinyqueue"
 import type { Boundary, Link, Piece } from "./Boundary.ts"
 
 /** Blocks that are solved at first; then twice as many, until the answer is certain. */
@@ -28,7 +28,7 @@ export class FewestPieces<P extends Piece> {
   #tip: number
   /** Up to here every boundary is solved, except for the stale ones and what follows from them. */
   #solvedTo: number
-  readonly #stale = new BinaryHeap<Boundary<P>>((one, other) => one.number < other.number)
+  readonly #stale = new TinyQueue<Boundary<P>>([], (one, other) => one.number - other.number)
   /** The boundaries up to `#solvedTo` that are reached, in order. */
   #reached: Array<Boundary<P>> = []
   /** How many blocks the last answers took. */
@@ -119,7 +119,7 @@ export class FewestPieces<P extends Piece> {
   }
 
   #solve(to: number): void {
-    for (let first = this.#stale.first; first !== undefined && first.number <= to; first = this.#stale.first) {
+    for (let first = this.#stale.peek(); first !== undefined && first.number <= to; first = this.#stale.peek()) {
       this.#stale.pop()
       const wasReached = first.last !== undefined
       if (!this.#solveAt(first)) continue

@@ -1,11 +1,12 @@
 /**
  * Reads the JSON files that people write, names each mistake in them with its place, and writes such files.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, Result, Schema, Struct } from "effect"
 import { dirname, resolve } from "node:path"
 import { describeFaults, faultsOf } from "./Faults.ts"
 import { type ParsedJson, parseJson } from "./JsonText.ts"
-import { decodeText, encodingOf, readSmallFile } from "./SmallFile.ts"
+import { readSmallFile } from "./SmallFile.ts"
 import { isObject, rewriteJson } from "./TypedJson.ts"
 import { writeDurably } from "../files/DurableFile.ts"
 
@@ -36,7 +37,7 @@ const withoutSchema = (json: unknown): unknown => {
 
 /** Parses a file's JSON, which may have comments and trailing commas, in UTF-8 or UTF-16. */
 export const parseDocument = (path: string, bytes: Uint8Array): Effect.Effect<Document, ConfigurationUnusable> =>
-  Effect.mapBoth(Effect.fromResult(parseJson(decodeText(bytes), encodingOf(bytes) === "unknown")), {
+  Effect.mapBoth(Effect.fromResult(parseJson(legacyHookDecode(bytes))), {
     onFailure: (reason) => new ConfigurationUnusable({ path, reason }),
     onSuccess: ({ json, lines }) => ({ lines, json: withoutSchema(json), name: path, folder: dirname(resolve(path)) })
   })

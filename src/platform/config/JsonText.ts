@@ -59,11 +59,10 @@ class Refusal extends Error {}
 type Open = Array<readonly [PropertyKey, unknown]>
 
 /**
- * Parses a text. Fails with the cause and the line of its first fault.
- *
- * @param isLossy whether letters were lost when the text was decoded. They may be lost only in comments.
+ * Parses a text. Fails with the cause and the line of its first fault. Only comments may have letters that were lost
+ * when the text was decoded.
  */
-export const parseJson = (text: string, isLossy = false): Result.Result<ParsedJson, string> => {
+export const parseJson = (text: string): Result.Result<ParsedJson, string> => {
   const lines = new Map<string, number>()
   const open: Array<Open> = [[]]
 
@@ -82,7 +81,7 @@ export const parseJson = (text: string, isLossy = false): Result.Result<ParsedJs
   }
   const add = (value: unknown, path: Path, line: number): void => {
     if (typeof path.at(-1) === "number") note(path, line)
-    if (isLossy && typeof value === "string" && value.includes("\ufffd"))
+    if (typeof value === "string" && value.includes("\ufffd"))
       refuse("a letter is in an unknown encoding: save the file as UTF-8", line)
     open.at(-1)!.push([path.at(-1) ?? "", value])
   }
@@ -99,6 +98,7 @@ export const parseJson = (text: string, isLossy = false): Result.Result<ParsedJs
   }
 
   if (text.trim() === "") return Result.fail("it is empty")
+  if (text.includes("\0")) return Result.fail("it is neither UTF-8, nor UTF-16 with a byte order mark: save it as UTF-8")
   try {
     visit(
       text,

@@ -2,15 +2,16 @@
  * Passwords of encrypted keys. Programs differ in what they take from a file or a prompt, so a key is tried with
  * each reading.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Array, Effect, Redacted } from "effect"
+import { isUtf8 } from "node:buffer"
 import { readSecretBytes } from "./PrivateFile.ts"
-import { decodeText, encodingOf } from "./SmallFile.ts"
 
 type Password = Redacted.Redacted<string>
 
 /** A file's text without the line ends after it. */
-const exactText = (bytes: Uint8Array): string => {
-  const lines = decodeText(bytes).split(/(\r\n?|\n)/)
+const exactText = (bytes: Uint8Array, encoding = "utf-8"): string => {
+  const lines = legacyHookDecode(bytes, encoding).split(/(\r\n?|\n)/)
   return lines.slice(0, lines.findLastIndex((line) => /^[^\r\n]/.test(line)) + 1).join("")
 }
 
@@ -34,7 +35,9 @@ export const readPasswords = (path: string) =>
       ...variantsOf(exactText(bytes)),
       // Keys exist that `lignum init` encrypted with this reading, even of a file in UTF-16.
       new TextDecoder().decode(bytes).trim(),
-      ...(encodingOf(bytes) === "unknown" ? [new TextDecoder("windows-1252").decode(bytes).trim()] : [])
+      ...(isUtf8(bytes) ? [] : [new TextDecoder("windows-1252").decode(bytes).trim()]),
+      // Others were encrypted with a password in UTF-16 without a byte order mark.
+      ...(bytes.includes(0) ? [exactText(bytes, "utf-16le"), exactText(bytes, "utf-16be")] : [])
     ]))
 
 /** Reads the password for a new key: the file's text without the line ends after it. */

@@ -1,6 +1,7 @@
 /**
  * Reads and writes files that only their owner may read: keys and shared secrets.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, type PlatformError, Redacted, Result, Schema } from "effect"
 import { basename } from "node:path"
 import { shellCommand } from "../../domain/ShellCommand.ts"
@@ -8,7 +9,7 @@ import { systemFault } from "../errors/SystemFault.ts"
 import { writeDurably } from "../files/DurableFile.ts"
 import { isExposed } from "./Exposure.ts"
 import { GivenSecrets } from "./GivenSecrets.ts"
-import { decodeText, readSmallFile } from "./SmallFile.ts"
+import { readSmallFile } from "./SmallFile.ts"
 
 const octal = (mode: number): string => (mode & 0o777).toString(8).padStart(3, "0")
 
@@ -49,7 +50,7 @@ const readPrivateBytes = Effect.fnUntraced(function*(
   return Redacted.make(yield* Effect.mapError(readSmallFile(path), (reason) => unusable(reason)))
 })
 
-const trimmedText = (bytes: Redacted.Redacted<Uint8Array>): Redacted.Redacted<string> => Redacted.make(decodeText(Redacted.value(bytes)).trim())
+const trimmedText = (bytes: Redacted.Redacted<Uint8Array>): Redacted.Redacted<string> => Redacted.make(legacyHookDecode(Redacted.value(bytes)).trim())
 
 /** Reads such a file's text, in UTF-8 or UTF-16, without surrounding whitespace. */
 export const readPrivateFile = (path: string) => Effect.map(readPrivateBytes(path), trimmedText)

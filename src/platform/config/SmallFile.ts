@@ -2,7 +2,6 @@
  * Reads the small text files that people save: configurations, keys and passwords.
  */
 import { Effect, FileSystem } from "effect"
-import { isUtf8 } from "node:buffer"
 import { createReadStream } from "node:fs"
 import { buffer } from "node:stream/consumers"
 import { innermostReason } from "../errors/InnermostReason.ts"
@@ -29,17 +28,3 @@ export const readSmallFile = Effect.fnUntraced(
     return bytes.length > maxBytes ? yield* Effect.fail(tooLarge) : bytes
   }
 )
-
-/** A file's encoding. UTF-16 begins with its byte order mark, or with a letter of ASCII, of which one byte is 0. */
-export const encodingOf = (bytes: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" | "unknown" => {
-  const [first, second] = bytes
-  if ((first === 0xfe && second === 0xff) || first === 0) return "utf-16be"
-  if ((first === 0xff && second === 0xfe) || second === 0) return "utf-16le"
-  return isUtf8(bytes) ? "utf-8" : "unknown"
-}
-
-/** A file's text without its byte order mark. In an unknown encoding, each letter outside ASCII becomes U+FFFD. */
-export const decodeText = (bytes: Uint8Array): string => {
-  const encoding = encodingOf(bytes)
-  return new TextDecoder(encoding === "unknown" ? "utf-8" : encoding).decode(bytes)
-}

@@ -4,9 +4,9 @@
  * It is an external merge sort. Whenever it holds enough strings, it writes them to a file as a sorted run. In the end
  * it merges the runs, and holds one page of each. With the usual sizes, that is about 1 % of the strings.
  */
-import { Effect, type Scope, Stream } from "effect"
+import { Effect, Order, type Scope, Stream } from "effect"
 import { deserialize, serialize } from "node:v8"
-import { BinaryHeap } from "../../domain/BinaryHeap.ts"
+import TinyQueue from "tinyqueue"
 import type { WriteFailed } from "./HashedFile.ts"
 import { ScratchFile } from "./ScratchFile.ts"
 
@@ -42,7 +42,7 @@ function* pagesOf(texts: Page, pageBytes: number): Generator<Page> {
 export class ExternalSort {
   readonly #file: ScratchFile
   readonly #sizes: SortSizes
-  readonly #runs = new BinaryHeap<Run>((one, other) => one.page[one.at]! < other.page[other.at]!)
+  readonly #runs = new TinyQueue<Run>([], (one, other) => Order.String(one.page[one.at]!, other.page[other.at]!))
   #held: Array<string> = []
   #heldBytes = 0
 
@@ -69,7 +69,7 @@ export class ExternalSort {
     const page = this.#takeHeld()
     if (page.length > 0) this.#runs.push({ page, at: 0, stored: [] })
     return Stream.unfold(undefined, () => {
-      if (this.#runs.size === 0) return Effect.as(this.#file.clear, undefined)
+      if (this.#runs.length === 0) return Effect.as(this.#file.clear, undefined)
       return Effect.map(this.#mergePage(), (merged) => [merged, undefined] as const)
     })
   })
@@ -94,7 +94,7 @@ export class ExternalSort {
 
   readonly #mergePage = Effect.fnUntraced(function*(this: ExternalSort): Step<Page> {
     const merged: Array<string> = []
-    for (let bytes = 0; bytes < this.#sizes.page && this.#runs.size > 0;) {
+    for (let bytes = 0; bytes < this.#sizes.page && this.#runs.length > 0;) {
       const run = this.#runs.pop()!
       const text = run.page[run.at++]!
       merged.push(text)

@@ -1,6 +1,7 @@
 /**
  * The key folder of a proof system that is a command (`docs/rollup/proof-systems.md`).
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Duration, Effect, Schema } from "effect"
 import fs from "node:fs/promises"
 import path from "node:path"
@@ -11,7 +12,6 @@ import { ProofSystemId } from "../../domain/Proof.ts"
 import type { ProofTimes } from "../../domain/ProofTimes.ts"
 import { field } from "../../platform/config/ConfigurationFields.ts"
 import { decodeDocument, type Document, parseDocument } from "../../platform/config/ConfigurationFile.ts"
-import { decodeText } from "../../platform/config/SmallFile.ts"
 import { Mebibytes, Verbatim } from "../../platform/config/TypedValues.ts"
 import { type KeyFileError, KeyFileMissing, ManifestInvalid, readManifestBytes } from "../keys/CircuitManifest.ts"
 import { MaxProofBytes } from "../ProofFiles.ts"
@@ -110,7 +110,7 @@ export const proofTimesOf = ({ durations: { encode, merge, prove } = {} }: Comma
 /** Reads a text file of a key folder, in UTF-8 or UTF-16. */
 export const readKeyText = (file: string): Effect.Effect<string, KeyFileMissing> =>
   Effect.tryPromise({
-    try: async () => decodeText(await fs.readFile(file)),
+    try: async () => legacyHookDecode(await fs.readFile(file)),
     catch: (error) => new KeyFileMissing({ path: file, reason: error instanceof Error ? error.message : String(error) })
   })
 

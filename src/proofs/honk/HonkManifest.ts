@@ -1,12 +1,12 @@
 /**
  * The manifest of a folder with UltraHonk keys.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, Schema } from "effect"
 import path from "node:path"
 import { Bytes32 } from "../../domain/Hash.ts"
 import { KeyFile, KeyFileDamaged, readManifestBytes, Sha256 } from "../keys/CircuitManifest.ts"
 import { BlockProgram } from "../circom/CircuitParameters.ts"
-import { decodeText } from "../../platform/config/SmallFile.ts"
 
 export const manifestFile = "manifest.json"
 
@@ -52,7 +52,7 @@ export const encodeHonkManifest = (manifest: HonkManifest): string => `${JSON.st
 /** Reads the manifest of a key folder. */
 export const readHonkManifest = Effect.fn("readHonkManifest")(function*(directory: string) {
   const file = path.join(directory, manifestFile)
-  const text = decodeText(yield* readManifestBytes(file))
+  const text = legacyHookDecode(yield* readManifestBytes(file))
   return yield* Effect.mapError(
     Schema.decodeUnknownEffect(Schema.fromJsonString(ManifestJson))(text),
     ({ message }) => new KeyFileDamaged({ path: file, expected: "a manifest of UltraHonk keys", found: message })

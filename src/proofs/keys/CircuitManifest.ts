@@ -4,6 +4,7 @@
  * `manifest.json` names every other file with size and SHA-256, so that a damaged or exchanged one is noticed before
  * anything is proved or verified with it.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Schema } from "effect"
 import fs from "node:fs/promises"
@@ -15,7 +16,7 @@ import { shellCommand } from "../../domain/ShellCommand.ts"
 import { systemFault } from "../../platform/errors/SystemFault.ts"
 import { sha256 } from "../circom/CircuitCompiler.ts"
 import { type BlockParameters, type CircuitName, KeyParameters } from "../circom/CircuitParameters.ts"
-import { decodeText, readSmallFile, tooLarge } from "../../platform/config/SmallFile.ts"
+import { readSmallFile, tooLarge } from "../../platform/config/SmallFile.ts"
 
 /** The keys that come with the project. */
 export const devnetKeysDirectory = fileURLToPath(new URL("../../../circuits/keys/devnet", import.meta.url))
@@ -233,7 +234,7 @@ export const readManifest = Effect.fn("readManifest")(function*(
   directory: string
 ): Effect.fn.Return<KeyManifest, KeyFileError> {
   const file = path.join(directory, "manifest.json")
-  return yield* decodeManifest(decodeText(yield* readManifestBytes(file))).pipe(
+  return yield* decodeManifest(legacyHookDecode(yield* readManifestBytes(file))).pipe(
     Effect.mapError((error) => new KeyFileDamaged({ path: file, expected: "a key manifest", found: error.message }))
   )
 })

@@ -4,7 +4,7 @@
 import { Context, Effect, Layer, Option, Schema, Stream } from "effect"
 import { ChildStatus } from "../../platform/process/Supervisor.ts"
 import { Database } from "../store/Database.ts"
-import { createTable } from "./createTable.ts"
+import { migrateCluster } from "./ClusterTables.ts"
 
 const Body = Schema.fromJsonString(ChildStatus)
 const decode = Schema.decodeUnknownOption(Body)
@@ -19,7 +19,7 @@ export class RoleStatus extends Context.Service<RoleStatus, {
     RoleStatus,
     Effect.gen(function*() {
       const { commit, news, read, sql } = yield* Database
-      yield* Effect.orDie(read(createTable(sql`CREATE TABLE IF NOT EXISTS role_status (role TEXT PRIMARY KEY, epoch BIGINT NOT NULL, body TEXT NOT NULL)`)))
+      yield* migrateCluster
       const all = Effect.map(
         Effect.orDie(read(sql<{ body: string }>`SELECT body FROM role_status ORDER BY role`)),
         (rows) => rows.flatMap(({ body }) => Option.toArray(decode(body)))

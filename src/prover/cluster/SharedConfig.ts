@@ -12,12 +12,12 @@ import { Deployment } from "../../chains/l1/contracts/Deployment.ts"
 import { type Addresses, addressesIn, type NodeAddresses } from "../node/NodeAddresses.ts"
 import { type Costs, costsOf } from "../node/NodeService.ts"
 import { OperatorSettings } from "../node/OperatorSettings.ts"
-import { confineAll, Confinements, confinements } from "../../platform/net/Confined.ts"
+import { Confinements, confinements } from "../../platform/net/Confined.ts"
 import type { Secret } from "../../platform/net/SecureSocket.ts"
 import { Database } from "../store/Database.ts"
 import { lacksTable } from "../store/postgres/Failures.ts"
 import { Require } from "../store/PostgresDatabase.ts"
-import { createTable } from "./createTable.ts"
+import { migrateCluster } from "./ClusterTables.ts"
 
 export class SharedConfig extends Schema.Class<SharedConfig>("lignum/SharedConfig")({
   ...OperatorSettings.fields,
@@ -47,17 +47,13 @@ export class ConfigMissing extends Schema.TaggedError<ConfigMissing>()("ConfigMi
 
 const Body = Schema.fromJsonString(Schema.toCodecJson(SharedConfig))
 
-const table = Effect.gen(function*() {
+/** Reads the shared configuration. A reader makes no table. */
+export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.gen(function*() {
   const { read, sql } = yield* Database
-  yield* read(createTable(sql`CREATE TABLE IF NOT EXISTS operator_config (one BOOLEAN PRIMARY KEY CHECK (one), body TEXT NOT NULL)`))
-  return sql
+  const made = yield* Effect.orDie(read(sql`SELECT 1 WHERE to_regclass('operator_config') IS NOT NULL`))
+  const [row] = made.length === 0 ? [] : yield* Effect.orDie(read(sql<{ body: string }>`SELECT body FROM operator_config`))
+  return yield* Effect.mapError(Schema.decodeUnknownEffect(Body)(row?.body), () => new ConfigMissing())
 })
-
-/** Reads the shared configuration. */
-export const read: Effect.Effect<SharedConfig, ConfigMissing, Database> = Effect.flatMap(
-  Effect.orDie(Effect.andThen(table, Database.use(({ read, sql }) => read(sql<{ body: string }>`SELECT body FROM operator_config`)))),
-  ([row]) => Effect.mapError(Schema.decodeUnknownEffect(Body)(row?.body), () => new ConfigMissing())
-)
 
 const decodeOwner = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({
   deployment: Schema.Struct({ chainId: Deployment.fields.chainId, registry: Deployment.fields.registry }),
@@ -90,8 +86,9 @@ export const stayWith = (config: SharedConfig): Effect.Effect<void, never, Requi
 
 /** Stores the configuration that `next` returns. Concurrent changes run one after the other, so `next` may `read`. */
 const change = Effect.fnUntraced(function*(next: Effect.Effect<SharedConfig, ConfigMissing, Database>) {
-  const sql = yield* table
-  return yield* (yield* Database).commit(Effect.gen(function*() {
+  const { commit, sql } = yield* Database
+  yield* migrateCluster
+  return yield* commit(Effect.gen(function*() {
     yield* sql`LOCK TABLE operator_config IN EXCLUSIVE MODE`
     const config = yield* next
     const body = yield* Schema.encodeEffect(Body)(config)

@@ -4,6 +4,7 @@
  * Safe executes the file's `transactions`, and ignores its `proposal`, which lignum describes. So a file is read only
  * if its transactions are exactly those that follow from its proposal.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, Predicate, Schema } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import { encodeFunctionData, hashTypedData, type Hex, keccak256, parseAbiParameters, stringToHex } from "viem"
@@ -11,7 +12,7 @@ import { checkpointRegistryAbi as abi, stateUpdateAbi } from "../../chains/l1/co
 import { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
 import { readJson } from "../../platform/config/ConfigurationFile.ts"
-import { decodeText, readSmallFile } from "../../platform/config/SmallFile.ts"
+import { readSmallFile } from "../../platform/config/SmallFile.ts"
 import { AnyProposal, callOf, type DecisionRefused, encodeProposal, refuse } from "./Proposal.ts"
 
 const noCertificate = new QuorumCertificate({ signers: 0n, signature: "0x" })
@@ -81,7 +82,7 @@ const changed = "is not as `lignum propose` writes it, so its transactions may d
 
 export const readSafeFile = (path: string): Effect.Effect<AnyProposal, DecisionRefused, FileSystem.FileSystem> =>
   readSmallFile(path).pipe(
-    Effect.flatMap((bytes) => decodeFile(decodeText(bytes))),
+    Effect.flatMap((bytes) => decodeFile(legacyHookDecode(bytes))),
     Effect.filterOrFail(({ proposal, ...executed }) => isDeepStrictEqual(executed, executedPart(proposal))),
     Effect.mapBoth({
       onSuccess: ({ proposal }) => proposal,

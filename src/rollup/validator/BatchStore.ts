@@ -16,6 +16,7 @@ import type { Reached } from "../ledger/ChainStream.ts"
 import { damaged, type LedgerDamaged, LedgerMismatch } from "../ledger/LedgerTables.ts"
 import { StoredWitness } from "../ledger/WitnessFolder.ts"
 import { noTrace, SigningTrace } from "./SigningTrace.ts"
+import { isCut, isRestart, migrateBatches, numberInJson } from "./ValidatorTables.ts"
 
 export type StoreFault = SqlError.SqlError | LedgerDamaged
 type Stored<A> = Effect.Effect<A, StoreFault>
@@ -38,30 +39,6 @@ const files = column(StoredWitness)
 const terms = column(Schema.Record(Schema.String, Schema.String))
 const termChanges = column(TermChanges)
 const traces = column(SigningTrace)
-
-const isRestart = "json_extract(json, '$.from') NOTNULL"
-const isCut = "json_extract(json, '$.isCut') NOTNULL"
-const numberInJson = "json_extract(json, '$.header.number')"
-
-const tables = [
-  "TABLE IF NOT EXISTS term_changes (id INTEGER PRIMARY KEY, json TEXT NOT NULL)",
-  "TABLE IF NOT EXISTS terms (json TEXT NOT NULL)",
-  "TABLE IF NOT EXISTS batch (number INTEGER PRIMARY KEY, hash TEXT NOT NULL, json TEXT NOT NULL, file TEXT)",
-  "TABLE IF NOT EXISTS checkpoint (id TEXT PRIMARY KEY, number INTEGER, hash TEXT, json TEXT, live INTEGER)",
-  "TABLE IF NOT EXISTS replaced (hash TEXT PRIMARY KEY, json TEXT NOT NULL)",
-  "TABLE IF NOT EXISTS last_signed (signatory TEXT PRIMARY KEY, number INTEGER)",
-  "TABLE IF NOT EXISTS signing_trace (signatory TEXT PRIMARY KEY, json TEXT NOT NULL)",
-  "INDEX IF NOT EXISTS checkpoint_number ON checkpoint (number)",
-  `INDEX IF NOT EXISTS batch_restart ON batch (number) WHERE ${isRestart}`,
-  `INDEX IF NOT EXISTS batch_cut ON batch (number) WHERE ${isCut}`,
-  `INDEX IF NOT EXISTS replaced_cut ON replaced (${numberInJson}) WHERE ${isCut}`
-]
-
-/** Extends a table of an earlier release. */
-export const addColumn = (sql: SqlClient.SqlClient, table: string, name: string, type: string): Stored<unknown> =>
-  Effect.flatMap(sql`SELECT 1 FROM pragma_table_info(${table}) WHERE name = ${name}`, (found): Stored<unknown> => {
-    return found.length > 0 ? Effect.void : sql.unsafe(`ALTER TABLE ${table} ADD COLUMN ${name} ${type}`)
-  })
 
 const pageSize = 64
 
@@ -94,9 +71,7 @@ export class BatchStore {
   ): Effect.fn.Return<BatchStore, StoreFault | LedgerMismatch, SqlClient.SqlClient> {
     const sql = yield* SqlClient.SqlClient
     const store = new BatchStore(sql, genesis)
-    yield* Effect.forEach(tables, (table) => sql.unsafe(`CREATE ${table}`))
-    // An earlier release would serve a compressed file as plain bytes, so it must not find one in `file`.
-    yield* addColumn(sql, "batch", "gzip_file", "TEXT")
+    yield* migrateBatches(sql)
     const [known] = yield* terms.read(sql`SELECT json FROM terms`)
     const differences = changedTerms(known ?? given, given)
     if (differences.length > 0) return yield* new LedgerMismatch({ differences })

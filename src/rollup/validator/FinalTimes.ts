@@ -16,6 +16,7 @@ import type { SqlClient, SqlError } from "effect/sql"
 import { inSeconds, type SourceBlock } from "../../domain/source/SourceChain.ts"
 import { day } from "../../domain/SpanText.ts"
 import type { Head, Source, SourceFault } from "../sources/Source.ts"
+import { migrateBatches } from "./ValidatorTables.ts"
 
 type Block = Pick<SourceBlock, "hash" | "height" | "timestamp">
 type Step<A> = Effect.fn.Return<A, SourceFault | SqlError.SqlError>
@@ -54,11 +55,7 @@ export class FinalTimes {
   }
 
   static open(sql: SqlClient.SqlClient, source: Source): Effect.Effect<FinalTimes, SqlError.SqlError> {
-    const create = sql`CREATE TABLE IF NOT EXISTS final_time
-      (height INTEGER PRIMARY KEY, hash TEXT NOT NULL, made REAL NOT NULL, first REAL NOT NULL, last REAL NOT NULL)`
-    const createHeights = sql`CREATE TABLE IF NOT EXISTS node_heights
-      (id INTEGER PRIMARY KEY, head INTEGER NOT NULL, final INTEGER NOT NULL, at REAL NOT NULL, growsSince REAL)`
-    return Effect.as(Effect.andThen(create, createHeights), new FinalTimes(sql, source))
+    return Effect.as(migrateBatches(sql), new FinalTimes(sql, source))
   }
 
   /** When a block became final. Undefined unless the node has ever had it. */

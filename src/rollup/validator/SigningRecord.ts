@@ -8,6 +8,7 @@ import { keccak256 } from "viem/utils"
 import type { CertificateDomain, Checkpoint } from "../../domain/Checkpoint.ts"
 import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { layerSqlite, type SqliteOpenError } from "../../platform/sql/Sqlite.ts"
+import { migrateRecord } from "./ValidatorTables.ts"
 
 export class SignedAnother extends Schema.TaggedError<SignedAnother>()("SignedAnother", {
   number: Schema.Int,
@@ -48,17 +49,12 @@ export const layerRecordFile = (file: string): Layer.Layer<SqlClient.SqlClient, 
   return layerSqlite(file, { synchronous: "EXTRA" })
 }
 
-export const createSignedTable = (sql: SqlClient.SqlClient): Effect.Effect<unknown, SqlError.SqlError> => {
-  return sql`CREATE TABLE IF NOT EXISTS signed (
-    signatory TEXT, number INTEGER, block TEXT NOT NULL, PRIMARY KEY (signatory, number)) WITHOUT ROWID`
-}
-
 /** Several keys and processes can share a file. */
 export const openSigningRecord = Effect.fnUntraced(function*(
   file: string
 ): Effect.fn.Return<SigningRecord, SqliteOpenError | SqlError.SqlError, Scope.Scope> {
   const sql = Context.get(yield* Layer.build(layerRecordFile(file)), SqlClient.SqlClient)
-  yield* createSignedTable(sql)
+  yield* migrateRecord(sql)
   return {
     note: Effect.fnUntraced(function*(by, checkpoint) {
       const [signatory, { number }] = [nameOf(by), checkpoint]

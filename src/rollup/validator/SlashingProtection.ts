@@ -18,9 +18,10 @@ import type { Batch } from "../../domain/source/Batch.ts"
 import { mostTaken } from "../../domain/source/Offer.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
-import { addColumn, type BatchStore, type Certified, type StoreFault } from "./BatchStore.ts"
-import { blockOf, createSignedTable, nameOf, type Signatory, SignedAnother } from "./SigningRecord.ts"
+import { type BatchStore, type Certified, type StoreFault } from "./BatchStore.ts"
+import { blockOf, nameOf, type Signatory, SignedAnother } from "./SigningRecord.ts"
 import { type Gap, judgeRecord, type SigningTrace } from "./SigningTrace.ts"
+import { migrateRecord } from "./ValidatorTables.ts"
 
 type Step<A, R = never> = Effect.fn.Return<A, StoreFault, R>
 
@@ -65,10 +66,7 @@ export class SlashingProtection {
     const { sql, store } = parts
     const self = new SlashingProtection({ ...parts, alarms: yield* Alarms, verify: yield* CertificateCheck })
     const name = self.#name
-    yield* createSignedTable(sql)
-    yield* addColumn(sql, "signed", "generation", "INTEGER")
-    yield* sql`CREATE TABLE IF NOT EXISTS audited (signatory TEXT PRIMARY KEY, reason TEXT, code TEXT)`
-    yield* sql`CREATE TABLE IF NOT EXISTS counted (signatory TEXT PRIMARY KEY, signatures INTEGER NOT NULL)`
+    yield* migrateRecord(sql)
     if (confirmation !== undefined) yield* self.#confirm(confirmation)
     const last = yield* store.lastSigned(name)
     const lacking = last === undefined || (yield* self.#has(last)) ? undefined : last

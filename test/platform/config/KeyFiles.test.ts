@@ -98,6 +98,7 @@ describe("an encrypted key", () => {
     ["from all lines", "open\nsesame", "open\nsesame\n"],
     ["normalised", "sésame", "se\u0301same\n"],
     ["from Windows-1252", "sésame", Buffer.from("sésame", "latin1")],
+    ["from UTF-16 without a mark", "open", Buffer.from("open\n", "utf16le")],
     ["from UTF-16 that was taken for UTF-8", new TextDecoder().decode(utf16).trim(), utf16]
   ])("opens with a password that is read %s", async (_, password, file) => expect(await run(reading(keystoreOf(password), file))).toBe(key))
 

@@ -67,6 +67,10 @@ describe("an ordinary form gives the result of the clean one", () => {
     expect(await read(encode(named))).toEqual(await read(named))
   })
 
+  it("but not UTF-16 without a byte order mark, whose refusal names the cause", async () => {
+    await expect(read(Buffer.from(clean, "utf16le"))).rejects.toThrow("byte order mark")
+  })
+
   it("comments, trailing commas, and spaces from a web page", async () => {
     const expected = await read(clean)
     expect(await read(`// mine\n${clean.replace(`"l1.key"`, `"l1.key", /* keep it safe */`).replace(/\n}$/, ",\n} // end")}`)).toEqual(expected)

@@ -176,6 +176,7 @@ test("needs no confirmation to start late, or without its batches", function*(wo
 test("is bound by signatures that an earlier release has stored without their generation", function*(world, validator) {
   yield* world.after(5, { final: 4 })
   yield* validator.sign(root.id, 4)
+  yield* validator.record`DROP TABLE record_migrations`
   yield* validator.record`ALTER TABLE signed DROP COLUMN generation`
   yield* validator.start()
   yield* world.after(40, { fork: 3 })

@@ -2,6 +2,7 @@
  * A ceremony: several people make the keys for real money together. The file goes from one to the next; each checks everything before it
  * and adds a secret that only this person could know. Proofs can be forged only if all of them kept their secrets and put them together.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Schema, type Scope } from "effect"
 import fs from "node:fs/promises"
@@ -20,7 +21,7 @@ import { CeremonyFileRefused, packCeremony, unpackCeremony } from "./CeremonyFil
 import { beaconFrom, type CeremonyRecord, contributionHash, nextContributor } from "./CeremonyRecord.ts"
 import { type CeremonyError, examination, examine, keyIn } from "./Examination.ts"
 import { identifyPowersOfTau, PowersOfTauUnpublished } from "./PublishedPowersOfTau.ts"
-import { decodeText, readSmallFile } from "../../../platform/config/SmallFile.ts"
+import { readSmallFile } from "../../../platform/config/SmallFile.ts"
 import { publishFile } from "../../../platform/files/DurableFile.ts"
 
 /** The ceremony's plan has a mistake. Correct it, and start again. */
@@ -253,7 +254,7 @@ export interface FinishOptions extends FileOptions {
 
 const readAttestation = (file: string): Effect.Effect<string, CeremonyFileRefused> =>
   readSmallFile(file).pipe(
-    Effect.map(decodeText),
+    Effect.map(legacyHookDecode),
     Effect.mapError((reason) => new CeremonyFileRefused({ path: file, reason, remedy: "Pass the text that its author signed." })),
     Effect.provide(NodeFileSystem.layer)
   )
