@@ -19,9 +19,6 @@ import { blockAt, blocksADay, manifestJson, plan, type Planned, startHeight } fr
 
 const hour = 3_600
 
-/** An estimate from the storage that its two calls touch, with the same verifier. */
-const opSuccinctGas = 435_000
-
 const encodeTimes = ["1 minute", "5 minutes"]
 
 const planWith = (seed: number, encode: string): Promise<Planned> => {
@@ -105,8 +102,7 @@ export const days: Act = async ({ seed }) => {
       errorBar("error of the printed gas", usual.gasADay, once.gas),
       gasRow("a day", once.gas),
       gasRow("of that for batches, which `maxBlockGas` limits", once.settledBlocks * Number(market.gas.block)),
-      gasRow("beside that, the provers' redundant proofs and claims", once.proversGas),
-      gasRow("OP Succinct with as many updates (an estimate)", once.updates * opSuccinctGas)
+      gasRow("beside that, the provers' redundant proofs and claims", once.proversGas)
     ]))
   }
   const byHand = await plan(seed, {}, { blockGas: 120e6, blockTime: "1 minute", checkpointInterval: 10, settleWithin: undefined })

@@ -14,7 +14,9 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { type Duration, Effect, FileSystem, Schedule, Scope } from "effect"
+import { execFile } from "node:child_process"
 import { join, resolve } from "node:path"
+import { promisify } from "node:util"
 import { createTestClient, http, parseEther } from "viem"
 import { plainLine } from "../../src/cli/support/log.ts"
 import * as Anvil from "../../src/devnet/anvil/Anvil.ts"
@@ -30,6 +32,7 @@ import { isDialable, type NodeOptions, prepareProver, type Prover, type RigNode,
 import { readSettlements, type Settlements } from "./Settlements.ts"
 import { type LoggedRequest, readRequests, type StandInOptions, writeStandIn } from "./StandIn.ts"
 import { startLedger, type SyntheticLedger } from "./SyntheticLedger.ts"
+import { mainOf } from "../../test/support/command.ts"
 import * as Waiting from "../../test/support/until.ts"
 import { withStatedMarket } from "./statedMarket.ts"
 
@@ -42,6 +45,8 @@ export interface RigOptions {
   readonly hasLedger?: boolean
   /** A running L1 in the place of anvil. */
   readonly l1?: RigL1
+  /** Another checkout of lignum, which deploys the rollup. */
+  readonly deployer?: string
 }
 
 export interface RigL1 {
@@ -93,7 +98,9 @@ const startAnvil = Effect.gen(function*() {
   return l1
 })
 
-const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, { chainId, fund, url }: RigL1, fields: object) {
+const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, l1: RigL1, options: RigOptions) {
+  const { chainId, fund, url } = l1
+  const { deployer, rollup: fields = {} } = options
   yield* fund(l1Account(0).account.address)
   const path = join(folder, "rollup.json")
   yield* writePrivateFile(join(folder, "rollup.key"), l1Account(0).privateKey)
@@ -112,7 +119,8 @@ const deployIn = Effect.fnUntraced(function*(folder: string, keys: string, { cha
       ledger: { url: `http://127.0.0.1:${(yield* freePorts(1))[0]}` }
     })
   )
-  yield* deployRollup(path)
+  if (deployer === undefined) yield* deployRollup(path)
+  else yield* Effect.promise(() => promisify(execFile)(process.execPath, [mainOf(deployer), "deploy", "--config", path]))
   return yield* readDeployedRollup(path)
 })
 
@@ -126,13 +134,14 @@ const noLedger = () => Effect.die(new Error("this rig has no ledger of its own")
 
 /** Starts L1 and the ledger, and deploys the rollup. It has no blocks and no nodes yet. */
 export const startRig: (options?: RigOptions) => Effect.Effect<Rig, never, Scope.Scope> = Effect.fnUntraced(
-  function*({ hasLedger = true, l1: given, prover = {}, rollup: fields = {} }: RigOptions = {}) {
+  function*(options: RigOptions = {}) {
+    const { hasLedger = true, l1: given, prover = {} } = options
     const scope = yield* Effect.scope
     const folder = yield* makeFolder
     const keys = typeof prover === "string" ? resolve(prover) : join(folder, "keys")
     if (typeof prover !== "string") writeStandIn(keys, prover)
     const l1 = given ?? (yield* startAnvil)
-    const rollup = yield* deployIn(folder, keys, l1, fields)
+    const rollup = yield* deployIn(folder, keys, l1, options)
     const ledger = hasLedger ? yield* startLedger(rollup, rigValidator) : { addBlock: noLedger, addBlocks: noLedger }
     const surroundings: Surroundings = { folder, keys, url: l1.url, deployment: rollup.deployment }
     const settlements = readSettlements(rollup)

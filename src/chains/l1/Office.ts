@@ -71,6 +71,7 @@ export const makeOffice = <E>(
 
   /** The state update that had so many predecessors. */
   const after = Effect.fnUntraced(function*(predecessors: number): Effect.fn.Return<Address, E> {
+    if (predecessors === 0) return first
     if (predecessors >= line.length) askedAt = Number.NEGATIVE_INFINITY
     const newest = yield* present
     return yield* ask("CheckpointRegistry.predecessorOf", async () => {

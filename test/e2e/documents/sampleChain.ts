@@ -99,7 +99,7 @@ export const followGuides = Effect.gen(function*() {
       oneProvider: await init("alone", ["127.0.0.1"])
     }
 
-    makeChain(2_400, 15e6)
+    makeChain(2_820, 15e6)
     const served = ["--data", at("a"), "--l1", l1, "--port", `${port}`]
     const validator = lignum(["validator", "run", ...join, ...source, ...keyFile, ...served])
     try {

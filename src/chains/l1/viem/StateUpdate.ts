@@ -2,7 +2,7 @@
  * The part of the L1 port that reads the state update contract: its turns, its verifiers and its redundancy claims.
  */
 import { Effect, Option } from "effect"
-import { BaseError, ContractFunctionRevertedError, ContractFunctionZeroDataError, type PublicClient, zeroAddress } from "viem"
+import { type PublicClient, zeroAddress } from "viem"
 import { type Address, type BlockHash, type Bytes32, toAddress } from "../../../domain/Hash.ts"
 import type { MarketRules } from "../../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
@@ -10,17 +10,11 @@ import type { Turn } from "../../../domain/settling/Turn.ts"
 import { groth16BatchVerifierAbi, stateUpdateAbi as abi } from "../contracts/abi.ts"
 import { rulesInOffice } from "../contracts/MarketCheck.ts"
 import { readParameters } from "../contracts/OfficeParameters.ts"
-import { revisionOf } from "../contracts/Revisions.ts"
+import { isRefusal, revisionOf } from "../contracts/Revisions.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
 import type { Office } from "../Office.ts"
 import { type BlockTag, nextTurn } from "../PendingBlock.ts"
 import { ask, Count } from "./Clients.ts"
-
-/** Whether a call failed because there is no such function, or no contract of a version that this node knows. */
-const isRefusal = (error: unknown): boolean =>
-  error instanceof BaseError &&
-  error.walk((each) => each instanceof ContractFunctionZeroDataError || each instanceof ContractFunctionRevertedError) !==
-    null
 
 export const takesProofs = (
   client: PublicClient,

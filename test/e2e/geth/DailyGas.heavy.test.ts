@@ -1,0 +1,113 @@
+// @module-tag realtime
+/**
+ * The L1 gas of the manual's two chains, from receipts of geth under Amsterdam. They have the sizes that a new rollup
+ * gets, and the refund that `deploy` measures. The blocks are made up, and `BurningVerifier.sol` stands in for SP1.
+ */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { expect, it } from "@effect/vitest"
+import { Array, Effect } from "effect"
+import { concat, keccak256, parseEther, parseEventLogs, sha256, slice, toHex } from "viem"
+import { checkpointOf, freshWorld, joinTurns, register, send } from "../../../bench/L1World.ts"
+import { configured, sampleSpeed } from "../../../bench/market/configured.ts"
+import { chains } from "../../../bench/market/longRuns.ts"
+import { usualSetting } from "../../../bench/market/usual.ts"
+import { rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
+import { buildContracts, compileContract } from "../../../src/chains/l1/contracts/ContractBuild.ts"
+import { l1Accounts, operatorAccount } from "../../../src/devnet/Chain.ts"
+import { encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
+import { creditKinds } from "../../../src/domain/contracts/Rewards.ts"
+import { trial } from "../../../src/laboratory/market/Experiments.ts"
+import { marketOf } from "../../../src/laboratory/market/Market.ts"
+import { rootOf } from "../../../src/rollup/creation/Deploy.ts"
+import { refundsUnder } from "../../../src/rollup/refund/Refunds.ts"
+import { headerOf, leavesOf } from "../../laboratory/market/receipts.ts"
+import { hasGo } from "../../support/go.ts"
+import { startGeth } from "./Geth.ts"
+
+const accounts = [0, 1, 2].map((index) => operatorAccount(index).account)
+
+/** As long as a proof of SP1. */
+const proofBytes = slice(concat(Array.makeBy(12, (index) => keccak256(toHex(index)))), 0, 356)
+
+const deployOn = Effect.fnUntraced(function*(geth, { rollup: { checkpointInterval, parameters }, system }) {
+  const measuring = { ...geth, checkpointInterval, parameters, systems: [system], verifierGas: { update: 280_000 } }
+  const [refund] = yield* refundsUnder({ ...measuring, contracts: yield* buildContracts() }, "Amsterdam")
+  expect(refund.origin).toBe("measured on L1")
+  const code = yield* compileContract(`${import.meta.dirname}/BurningVerifier.sol`)
+  const verifyingKeys = sha256(concat([1, 2].map((word) => toHex(word, { size: 32 }))))
+  const verifier = { system: "sp1", verifyingKeys, contracts: [{ name: "verifier", data: () => code }] }
+  const market = { ...parameters.market, refunds: [refund.figures] }
+  const measured = { ...parameters, bond: parseEther("1"), market }
+  return yield* freshWorld("daily gas", headerOf(0), 4, undefined, measured, verifier, geth)
+})
+
+/** Returns a function that lets the next leader settle its run, whose merges so many provers share. */
+const openRuns = Effect.fnUntraced(function*(geth, market) {
+  const world = yield* deployOn(geth, market)
+  const size = market.rollup.checkpointInterval
+  const state = { address: world.deployment.stateUpdate, abi: stateUpdateAbi, gas: 8_000_000n }
+  const vault = { address: world.deployment.vault, abi: rewardVaultAbi }
+  for (const account of accounts) yield* joinTurns(world, account)
+  for (const account of accounts) yield* send(world, { ...state, functionName: "book", args: [account.address] }, account)
+  let head = rootOf(headerOf(0))
+
+  return Effect.fnUntraced(function*(mergers = 1) {
+    const tip = head.number
+    const [leader, ...others] = Array.rotate(accounts, -tip / size)
+    head = checkpointOf(head, headerOf(tip + size))
+    const payment = yield* send(world, { ...vault, functionName: "fund", value: parseEther("1") })
+    const deposit = yield* send(world, { ...vault, functionName: "fundSettlement", value: parseEther("1") })
+    const posting = payment + deposit + (yield* register(world, head))
+    const update = {
+      system: 1,
+      submitter: leader.address,
+      tooFew: 0,
+      from: headerOf(tip).hash,
+      leaves: leavesOf(Array.range(tip + 1, tip + size), [leader.address]),
+      mergers: Array.makeBy(size - 1, (index) => [leader, ...others][index % mergers].address),
+      checkpoints: [encodeCheckpoint(head)],
+      ancestry: [],
+      proof: concat([toHex(Uint8Array.from({ length: size }, (_, index) => Math.min(index, 1))), proofBytes])
+    }
+    const gas = yield* send(world, { ...state, functionName: "submit", args: [update] }, leader)
+    const logs = yield* Effect.promise(() => geth.client.getLogs({ address: vault.address, fromBlock: 0n }))
+    const credits = parseEventLogs({ abi: rewardVaultAbi, eventName: "Credited", logs })
+    const { args, blockNumber } = credits.findLast(({ args }) => creditKinds[args.kind] === "refund")
+    const { baseFeePerGas } = yield* Effect.promise(() => geth.client.getBlock({ blockNumber }))
+    return { gas, posting, refund: Number(args.amount / baseFeePerGas) }
+  })
+})
+
+const bars = [
+  { name: "sample", update: 2_020_000, refund: 2_400_000, day: 150e6 },
+  { name: "quiet, 1 h", update: 900_000, refund: 1_100_000, day: 60e6 }
+]
+
+const expectWithin = (most) =>
+  Effect.gen(function*() {
+    const setting = configured(usualSetting(1, "Amsterdam"), true, sampleSpeed, chains[most.name].chain)
+    const market = marketOf(trial(setting, { hours: 24, demand: { spread: 0.3 } }))
+    const geth = yield* startGeth("Amsterdam")
+    for (const { address } of [l1Accounts.sequencer, ...accounts]) yield* geth.fund(address)
+    const settleRun = yield* openRuns(geth, market)
+    // Each prover's first run pays for new storage, and the first one in an hour for the lapse of shares.
+    const runs = yield* Effect.replicateEffect(settleRun(), 6)
+    const [usual] = runs.slice(-2).toSorted((one, other) => one.gas - other.gas)
+    const padded = yield* settleRun(2)
+
+    // Blocks that differ by 30 % fill some batches early.
+    const size = market.rollup.checkpointInterval
+    const runsADay = 50 * 86_400 / market.madeAt(50 * size)
+    const day = runsADay * (usual.gas + usual.posting)
+    console.log(most.name, { usual, padded, runsADay, day })
+    expect(usual.gas).toBeLessThanOrEqual(most.update)
+    expect(usual.refund).toBeLessThanOrEqual(most.refund)
+    expect(usual.refund).toBeGreaterThan(1.1 * usual.gas)
+    expect(day).toBeLessThanOrEqual(most.day)
+    expect(padded.refund - usual.refund).toBe(2_900 * (size - 2))
+    expect(padded.gas - usual.gas, "padding gains nothing").toBeGreaterThan(padded.refund - usual.refund)
+  }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+
+for (const most of bars) {
+  it.live.skipIf(!hasGo)(`${most.name}: an update takes at most ${most.update} gas`, () => expectWithin(most))
+}
