@@ -2,7 +2,7 @@
 import type { Duration, Redacted } from "effect"
 
 export type NodeFields = {
-  /** Take what all provers have in common from the rollup's link or join.json. */
+  /** Take the shared values from the rollup's link or join.json. */
   readonly join?: string
   /** Keep all persistent data in this folder. */
   readonly data: string

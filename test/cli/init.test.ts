@@ -39,7 +39,8 @@ describe("lignum init", () => {
     })
     for (const name of ["l1.key", "prover.json"]) assert.strictEqual(statSync(at(name)).mode & 0o777, 0o600, name)
     const account = /The prover's account is (0x[0-9a-fA-F]{40})/.exec(stdout)![1]!
-    assert.match(stdout, /1\. .*lignum price.*\n2\. Send the account 1\.1 ETH: 1 ETH for the bond[^]*at most 0\.1 ETH a day/)
+    assert.match(stdout, /1\. .*lignum price.*\n2\. Send the account 1\.1 ETH: 1 ETH for the bond/)
+    assert.match(stdout, /at most 0\.1 ETH a day/)
     assert.match(stdout, /Back up \S+l1\.key first.*\nThe key is not encrypted/)
     assert.match(stdout, /will not start with these proving keys: .*keys\/manifest\.json.*\nFix this before you register/)
     assert.notInclude(stdout, readFileSync(at("l1.key"), "utf8").trim())

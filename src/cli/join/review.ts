@@ -61,12 +61,14 @@ const forecast = Effect.fnUntraced(function*(node: NodeConfig): ScopedStep<strin
   return work.pipe(Effect.timeout("30 seconds"), Effect.catch(unknown), waitingFor("the rollup's recent blocks"))
 })
 
+const keysCure = "A link brings no program. Get the key folder from the rollup's team, and name it with --keys"
+
 const expectKeys = Effect.fnUntraced(function*(node: NodeConfig, rollup: JoinFile): Step<void> {
   const faults = yield* obstacles({ node, rollup })
   if (faults.length === 0) return
   const reason = rollup.developmentKeys && !node.proving.developmentKeys
     ? "this rollup's proofs can be forged. To accept that on this testnet, add --development-keys"
-    : [...faults, "A link brings no program. Get the key folder from the rollup's team, and name it with --keys"].join("\n")
+    : [...faults, keysCure].join("\n")
   return yield* new InitStopped({ reason })
 })
 

@@ -28,7 +28,9 @@ export const confineAll = (all: Confinements): void => Object.entries(all).forEa
 
 export const isConfined = (host: string): boolean => confined.has(host.toLowerCase())
 
-export const mayConnect = (host: string, ip: string): boolean => confined.get(host.toLowerCase())?.includes(zoneOf(ip)) ?? true
+export const mayConnect = (host: string, ip: string): boolean => {
+  return confined.get(host.toLowerCase())?.includes(zoneOf(ip)) ?? true
+}
 
 /** The option `lookup` of a socket or an agent. */
 export const lookup: LookupFunction = (host, options, done) => {

@@ -134,7 +134,8 @@ export const takeAddresses = (config: SharedConfig): Addresses => {
 /** Keeps a host's addresses equal to those in the database. */
 export const followAddresses = Effect.fnUntraced(function*(addresses: NodeAddresses) {
   const heard = yield* (yield* Database).news("operator")
-  yield* Stream.runForEach(heard, () => Effect.flatMap(read, (config) => SubscriptionRef.set(addresses, takeAddresses(config))))
+  const take = Effect.flatMap(read, (config) => SubscriptionRef.set(addresses, takeAddresses(config)))
+  yield* Stream.runForEach(heard, () => take)
 })
 
 /** Keeps a host's costs equal to those in the database, which `reprice` changes from any host. */

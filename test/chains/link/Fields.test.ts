@@ -24,11 +24,13 @@ it("each field of join.json has exactly one class, and each class names only fie
   const fields = [...new Set(fieldsIn(Schema.toEncoded(JoinFile).ast))]
   expect(fields).toEqual(expect.arrayContaining(["validators.url", "rollup.parameters.market.refunds.blockGas"]))
   expect(fields.filter((field) => classesOf(field).length !== 1)).toEqual([])
-  expect(Object.values(fieldClasses).flat().filter((name) => !fields.some((field) => isAmong([name], field)))).toEqual([])
+  const classified = Object.values(fieldClasses).flat()
+  expect(classified.filter((name) => !fields.some((field) => isAmong([name], field)))).toEqual([])
 })
 
 const altered = alterationsOf(whole).flatMap(({ field, json }) => {
-  return Option.toArray(Schema.decodeUnknownOption(JoinFile)(JSON.parse(JSON.stringify(json)))).map((join) => ({ field, join }))
+  const decoded = Schema.decodeUnknownOption(JoinFile)(JSON.parse(JSON.stringify(json)))
+  return Option.toArray(decoded).map((join) => ({ field, join }))
 })
 
 it("an altered field changes the fingerprint, or the served file, as its class says", () => {
@@ -48,7 +50,8 @@ it("a published link stays valid in every later version", () => {
 
 it("an upgrade of the refund leaves the link valid, and another name of a proof system does not", () => {
   const refunds = [{ ...whole.rollup.parameters.market.refunds[0], updateGas: 848_000 }]
-  const repriced = joinWith({ rollup: { parameters: { market: { refunds } }, settlementGas: { update: "848000", block: "13887" } } })
+  const settlementGas = { update: "848000", block: "13887" }
+  const repriced = joinWith({ rollup: { parameters: { market: { refunds } }, settlementGas } })
   expect(fingerprintOf(repriced)).toBe(fingerprintOf(joinWith()))
   const renamed = new JoinFile({ ...joinWith(), proofSystems: { groth16: joinWith().proofSystems["stand-in"] } })
   expect(fingerprintOf(renamed)).not.toBe(fingerprintOf(joinWith()))
@@ -61,7 +64,10 @@ it("no password is served, or printed in a link", () => {
     validators: [{ publicKey: keys[0], url }]
   })
   expect(servedJoin(join) + linkOf(join)).not.toMatch(/secret|user|l1\.example|home/)
-  expect(publicPart(join)).toMatchObject({ ledger: { url: "https://c.example" }, validators: [{ url: "https://team.example/a" }] })
+  expect(publicPart(join)).toMatchObject({
+    ledger: { url: "https://c.example" },
+    validators: [{ url: "https://team.example/a" }]
+  })
 })
 
 it("gas that L1's refund does not confirm raises no limit, also in a copied file", () => {

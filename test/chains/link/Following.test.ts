@@ -38,7 +38,13 @@ const inPublic = { link: "http://team.example:4600/#1", zones: ["public"], isCon
 test("an address is public, or in the link's own private range", function*() {
   resolving({ "open.example": ["1.1.1.1"], "inner.example": ["10.0.0.1"], "both.example": ["1.1.1.1", "192.168.0.1"] })
   const open = ["http://1.1.1.1", "https://open.example/a", "/dns4/open.example/tcp/1", "http://team.example:9"]
-  const inner = ["http://10.1.1.1", "http://0xa.1", "http://inner.example", "/ip4/10.0.0.1/tcp/1", "/dns4/10.0.0.1/tcp/1"]
+  const inner = [
+    "http://10.1.1.1",
+    "http://0xa.1",
+    "http://inner.example",
+    "/ip4/10.0.0.1/tcp/1",
+    "/dns4/10.0.0.1/tcp/1"
+  ]
   const never = [
     ["http://127.0.0.1", "http://[::1]", "http://[::ffff:10.0.0.1]", "http://169.254.169.254", "http://both.example"],
     ["http://nowhere.example", "http://1.1.1.1/,http://10.0.0.1", `http://1.1.1.1/${"a".repeat(400)}`],
@@ -60,7 +66,12 @@ test("new addresses are added up to a limit, and displace none", function*() {
     bootstrap: many.map((ip) => `/ip4/${ip}/tcp/9000`),
     validators: keys.map((publicKey, i) => ({ publicKey, url: i === 1 ? "http://10.0.0.1" : "http://1.1.1.1" }))
   })
-  const next = yield* withAddresses(joinWith(), { origin: inPublic, served, seated: keys.slice(0, 2), isKept: () => true })
+  const next = yield* withAddresses(joinWith(), {
+    origin: inPublic,
+    served,
+    seated: keys.slice(0, 2),
+    isKept: () => true
+  })
   expect(next.bootstrap).toEqual([...whole.bootstrap, ...served.bootstrap].slice(0, mostAddresses))
   expect(next.ledger.url.split(",").slice(0, 2)).toEqual([whole.ledger.url, "http://1.1.1.0"])
   expect(next.validators.map(({ url }) => url)).toEqual([whole.validators[0].url, unknownUrl])
@@ -144,7 +155,9 @@ test("a copy outlives the link's server, and drops only silent addresses", funct
 test("a link that is cut, stale or silent writes nothing, and a newer one replaces the copy", function*() {
   const { link, path, team } = yield* linked
   const fresh = `${yield* temporaryFolder}/join.json`
-  const refusal = (given: string, at = fresh) => Effect.map(Effect.flip(provideCopy(given, at)), ({ message }) => message)
+  const refusal = (given: string, at = fresh) => {
+    return Effect.map(Effect.flip(provideCopy(given, at)), ({ message }) => message)
+  }
   expect(yield* refusal(team.url)).toMatch(/ends with # and 32 characters/)
   expect(yield* refusal(link.replace("#", "other/#"))).toMatch(/gives no join\.json.*404/)
   const patient = { settling: { patience: "1 hour" } }

@@ -52,13 +52,26 @@ export const whole = {
     blockTime: "30 seconds",
     checkpointInterval: 4,
     leaderProofTime: "1 minute",
-    settlementGas: { update: "776000", block: "15887", checkpoint: "245400", blocksPerUpdate: 4, blocksPerCheckpoint: 4 }
+    settlementGas: {
+      update: "776000",
+      block: "15887",
+      checkpoint: "245400",
+      blocksPerUpdate: 4,
+      blocksPerCheckpoint: 4
+    }
   },
   source: {
     kind: "evm",
     finality: "latest",
     signalDelay: "20 minutes",
-    start: { height: 71, hash: word("3"), parentHash: word("4"), stateRoot: word("5"), gas: "0", timestamp: "1799160553" }
+    start: {
+      height: 71,
+      hash: word("3"),
+      parentHash: word("4"),
+      stateRoot: word("5"),
+      gas: "0",
+      timestamp: "1799160553"
+    }
   },
   validators: [{ publicKey: keys[0], url: "http://team.example:4600" }],
   settleWithin: "5 minutes",
@@ -81,11 +94,16 @@ const otherValue = (value: unknown): unknown => {
   return { evm: "command", latest: "safe", preferred: "open" }[value] ?? "other"
 }
 
+interface Alteration {
+  readonly field: string
+  readonly json: unknown
+}
+
 /** Each way to alter one value of a file. Fields are named as in `fieldClasses`. */
-export const alterationsOf = (json: object, path: ReadonlyArray<string> = []): ReadonlyArray<{ field: string; json: any }> =>
+export const alterationsOf = (json: object, path: ReadonlyArray<string> = []): ReadonlyArray<Alteration> =>
   Object.entries(json).flatMap(([key, value]) => {
     const isUnnamed = Array.isArray(json) || path.join() === "proofSystems"
-    const at = isUnnamed && typeof value === "object" && path.length > 0 ? [...path, ""] : isUnnamed ? path : [...path, key]
+    const at = [...path, isUnnamed ? "" : key]
     const leaf = () => [{ field: at.filter(Boolean).join("."), json: otherValue(value) }]
     const inner = typeof value === "object" ? alterationsOf(value, at) : leaf()
     return inner.map((each) => ({ ...each, json: Object.assign(structuredClone(json), { [key]: each.json }) }))

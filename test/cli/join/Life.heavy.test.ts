@@ -90,12 +90,14 @@ it.live("a prover earns without /join.json, through a hand-over, and through an 
     yield* decide("upgrade", "b")
     yield* Effect.sleep(file.parameters.successionDelay)
     yield* ok("decide", team.at("approval.json"), ...config)
-    yield* until("the copy has the upgrade", () => stranger.json("join.json").rollup.parameters.bonusCap === "7000000000")
+    const bonusCap = (): string => stranger.json("join.json").rollup.parameters.bonusCap
+    yield* until("the copy has the upgrade", () => bonusCap() === "7000000000")
     yield* earns(portB)
     expect(node.child.exitCode).toBeNull()
     expect(node.text()).not.toContain("FileNotFollowed")
 
     const newcomer = yield* newMachine
-    const checked = yield* newcomer.run("init", "--join", link.replace(proxy.url, urlB), "--l1", l1, "--development-keys")
+    const moved = link.replace(proxy.url, urlB)
+    const checked = yield* newcomer.run("init", "--join", moved, "--l1", l1, "--development-keys")
     expect(checked, "the fingerprint has stayed").toMatchObject({ code: 0 })
   }).pipe(Effect.provide(NodeServices.layer)))

@@ -83,11 +83,20 @@ test("commands and the library take a link, and a validator takes terms only wit
   expect(`${node.rollup.parameters.bond}`).toBe(json.rollup.parameters.bond)
   yield* Layer.build(followSettlements({ join: link, l1 }))
 
-  const change = { fromBatch: 900, floor: "2000000 wei", ceiling: "8000000 wei", blockGas: 30_000_000, blockTime: "6 seconds" }
+  const change = {
+    fromBatch: 900,
+    floor: "2000000 wei",
+    ceiling: "8000000 wei",
+    blockGas: 30_000_000,
+    blockTime: "6 seconds"
+  }
   server.answers["/offer"] = { terms: [change], newest: 3 }
   const accept = ["terms", "accept", "--join", link]
   const unasked = yield* run(...accept)
-  expect(unasked).toMatchObject({ code: 2, stdout: expect.stringMatching(/0\.001 gwei.*accepted\n900 +0\.002 gwei.*new/) })
+  expect(unasked).toMatchObject({
+    code: 2,
+    stdout: expect.stringMatching(/0\.001 gwei.*accepted\n900 +0\.002 gwei.*new/)
+  })
   expect(existsSync(copy("terms.json"))).toBe(false)
   yield* ok(...accept, "--yes")
   server.answers["/offer"] = { terms: [{ ...change, floor: "0.001 gwei" }] }
@@ -99,7 +108,10 @@ test("`join` asks first, waits for its amount, bonds once, and never bonds a pro
   const { bonds, chain, fund, join, server } = yield* servedRollup
   const stranger = yield* newMachine
   const unasked = yield* stranger.run(...join)
-  expect(unasked).toMatchObject({ code: 2, text: expect.stringMatching(/bond .*returned 24 h[^]*proving[^]*add --yes/i) })
+  expect(unasked).toMatchObject({
+    code: 2,
+    text: expect.stringMatching(/bond .*returned 24 h[^]*proving[^]*add --yes/i)
+  })
   expect((yield* stranger.run(...join, "--yes", "--max-bond", "1 gwei")).text).toMatch(/add --max-bond "[\d.]+ ETH"/)
   expect(readdirSync(stranger.folder)).toEqual([])
 

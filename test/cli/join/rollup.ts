@@ -29,7 +29,9 @@ export const deployedRollup = Effect.fnUntraced(function*(url: string) {
   yield* Effect.forkScoped(mineEvery(l1, "500 millis"))
   const l2 = yield* startL2
   const team = machineIn(yield* temporaryFolder)
-  const fund = (address: string, ether: string) => Effect.promise(() => chain.setBalance({ address, value: parseEther(ether) }))
+  const fund = (address: string, ether: string) => {
+    return Effect.promise(() => chain.setBalance({ address, value: parseEther(ether) }))
+  }
   const key = generatePrivateKey()
   writeFileSync(team.at("l1.key"), key, { mode: 0o600 })
   yield* fund(privateKeyToAddress(key), "100")
@@ -50,7 +52,9 @@ export const deployedRollup = Effect.fnUntraced(function*(url: string) {
     checkpointInterval: 1,
     settling: { blocksPerUpdate: 1, maxBlocks: 8 }
   }
-  const configure = (changes: object = {}): void => writeFileSync(team.at("rollup.json"), JSON.stringify({ ...file, ...changes }))
+  const configure = (changes: object = {}): void => {
+    writeFileSync(team.at("rollup.json"), JSON.stringify({ ...file, ...changes }))
+  }
   configure()
   const config = ["--config", team.at("rollup.json")]
   yield* ok("deploy", ...config, "--source", l2, "--yes")

@@ -29,4 +29,6 @@ export const commandsOf = (script: string): ReadonlyArray<string> =>
     .filter((line) => line !== "")
 
 /** A prover's way without a link. `test/cli/join` runs the one command that it replaces. */
-export const stepByStep = (): string => textOf("docs/prover/steps.md") + textOf("docs/prover/join.md").replace(/[^]*(?=## 2\. )/, "")
+export const stepByStep = (): string => {
+  return textOf("docs/prover/steps.md") + textOf("docs/prover/join.md").replace(/[^]*(?=## 2\. )/, "")
+}

@@ -198,8 +198,11 @@ export class Dialer {
         target.peer = peerOf(connection)
         this.#ports.book.remove(target.peer)
       })
-    const allowed = Effect.map(this.#resolve(address), (ips) => ips.filter((ip) => mayConnect(host, ip)))
-    const opening = Effect.tap(allowed, (ips) => Effect.sync(() => ips.forEach((ip) => this.#openZones.add(zoneOf(ip)))))
+    const opening = Effect.map(this.#resolve(address), (ips) => {
+      const allowed = ips.filter((ip) => mayConnect(host, ip))
+      for (const ip of allowed) this.#openZones.add(zoneOf(ip))
+      return allowed
+    })
     if (!isConfined(host)) return Effect.all([opening, dial(address)], { concurrency: 2, discard: true })
     return Effect.flatMap(opening, (ips) => {
       const ip = ips[target.failures % ips.length]
