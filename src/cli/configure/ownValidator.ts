@@ -40,7 +40,11 @@ export interface OwnValidator {
   readonly save: Effect.Effect<void, Error, FileSystem.FileSystem>
 }
 
-export const ownValidator = Effect.fnUntraced(function*(config: string, url: string, chainId: number): Step<OwnValidator> {
+export const ownValidator = Effect.fnUntraced(function*(
+  config: string,
+  url: string,
+  chainId: number
+): Step<OwnValidator> {
   if (hasRealMoney(chainId)) {
     const reason = `chain ${chainId} has real money, and one online key would control the rollup. So ${nameThem}`
     return yield* new InitStopped({ reason })

@@ -37,6 +37,11 @@ const testTools = [`effect@${effect}`, `@effect/vitest@${effect}`, `vitest@${vit
 /** The commands of the other guides, by what runs them. */
 const listed = {
   "README.md": {
+    "run by test/cli/up/Journey.long.test.ts, with flags in the place of answers": [
+      "lignum configure --url http://team.example:4600",
+      "lignum up --source http://127.0.0.1:9545",
+      "lignum join LINK --l1 https://l1.example"
+    ],
     "run by .ci/run": ["npm ci && npm test"],
     "run by test/e2e/examples/Guides.heavy.test.ts": ["npm ci && npm start"],
     "run by test/e2e/install/library.heavy.test.ts": [`npm install ${lean} ${testTools.join(" ")}`, "npx vitest run"]
@@ -161,11 +166,11 @@ describe("the guides", () => {
     expect(commandsIn(page).filter((command) => !/^npm (ci|run|start|test)\b/.test(command))).toEqual([])
   })
 
-  it("the testnet's page is short, and needs at most ten commands until the first settlement", () => {
-    expect(textOf(testnet).split(/\s+/).length).toBeLessThanOrEqual(800)
-    const commands = commandsIn(testnet)
-    expect(commands.filter((command) => !command.startsWith("lignum "))).toEqual([])
-    expect(commands.slice(0, 10)).toContainEqual(expect.stringMatching(/^lignum watch/))
+  it("a team reads at most 1,500 words, and types two commands, until a stranger can join", () => {
+    const [introduction] = textOf("README.md").split("\n## ")
+    const [installing] = textOf("docs/start/install.md").split("### The lean package")
+    expect([introduction, installing, textOf(testnet)].join(" ").split(/\s+/).length).toBeLessThanOrEqual(1_500)
+    expect(commandsIn(testnet).map((command) => command.split(" ")[1])).toEqual(["configure", "up", "join"])
   })
 
   it("include every page that has commands", () => {

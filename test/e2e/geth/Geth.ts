@@ -37,21 +37,22 @@ export const genesisAt = async (fork: "Osaka" | "Amsterdam") => {
   return { ...genesis, config: { ...genesis.config, amsterdamTime: fork === "Amsterdam" ? 0 : undefined, bogotaTime: undefined } }
 }
 
-const initAt = async (fork, data) => {
+const initAt = async (fork, data, chainId) => {
   const genesis = await genesisAt(fork)
   const alloc = { ...genesis.alloc, [developer]: { balance: toHex(parseEther("1000000")) } }
-  writeFileSync(join(data, "genesis.json"), JSON.stringify({ ...genesis, alloc, gasLimit: toHex(60_000_000) }))
+  const config = { ...genesis.config, chainId }
+  writeFileSync(join(data, "genesis.json"), JSON.stringify({ ...genesis, alloc, config, gasLimit: toHex(60_000_000) }))
   await geth("init", `--datadir=${data}`, join(data, "genesis.json"))
 }
 
 /** Runs geth until the scope closes. It makes a block each second. */
-export const startGeth = Effect.fnUntraced(function*(fork: "Osaka" | "Amsterdam") {
+export const startGeth = Effect.fnUntraced(function*(fork: "Osaka" | "Amsterdam", chainId: number = 1_337) {
   yield* build
   const data = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "lignum-geth-"))),
     (data) => Effect.sync(() => rmSync(data, { recursive: true }))
   )
-  yield* Effect.promise(() => initAt(fork, data))
+  yield* Effect.promise(() => initAt(fork, data, chainId))
   const [port] = yield* freePorts(1)
   const url = `http://127.0.0.1:${port}`
   const client = createWalletClient({ transport: http(url, { timeout: 60_000 }), cacheTime: 0, pollingInterval: 200 }).extend(publicActions)
@@ -77,10 +78,10 @@ export const startGeth = Effect.fnUntraced(function*(fork: "Osaka" | "Amsterdam"
     )
   })
 
-  /** Sends 100 ETH from geth's own account. */
-  const fund = Effect.fnUntraced(function*(to) {
+  /** Sends ether from geth's own account. */
+  const fund = Effect.fnUntraced(function*(to, value = parseEther("100")) {
     const [account] = yield* Effect.promise(() => client.getAddresses())
-    const hash = yield* Effect.promise(() => client.sendTransaction({ account, chain: null, to, value: parseEther("100") }))
+    const hash = yield* Effect.promise(() => client.sendTransaction({ account, chain: null, to, value }))
     yield* Effect.orDie(Effect.retry(Effect.tryPromise(() => client.getTransactionReceipt({ hash })), patiently))
   })
 
@@ -98,5 +99,5 @@ export const startGeth = Effect.fnUntraced(function*(fork: "Osaka" | "Amsterdam"
 
   yield* Effect.addFinalizer(() => stop)
   yield* start()
-  return { url, chainId: 1_337, client, start, stop, fund, activateAmsterdam, pendingOf }
+  return { url, chainId, client, start, stop, fund, activateAmsterdam, pendingOf }
 })

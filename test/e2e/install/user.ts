@@ -3,13 +3,14 @@ import { assert } from "@effect/vitest"
 import { Schema } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs"
-import { delimiter, join } from "node:path"
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs"
+import { delimiter, dirname, join } from "node:path"
 import lock from "../../../package-lock.json" with { type: "json" }
 import manifest from "../../../package.json" with { type: "json" }
 import { pinsOf } from "../../../packaging/pins.ts"
 import { DevnetReport, isSound } from "../../../src/devnet/Report.ts"
 import { buildFolder, packageRoot } from "../../../src/platform/process/Folders.ts"
+import { blocksIn, textOf } from "../documents/pages.ts"
 
 /** A shell's commands that hang are killed after this time. */
 const timeLimit = 20 * 60_000
@@ -84,6 +85,18 @@ export const packClone = async (clone) => {
     renameSync(`${kept}.${process.pid}`, kept)
   }
   return { commit, tarball }
+}
+
+/** Installs the packed tarball as the manual says. Returns the folders of `lignum` and `node`. */
+export const installGlobally = async (folder: string): Promise<ReadonlyArray<string>> => {
+  const { tarball } = await packClone(join(folder, "clone"))
+  cpSync(join(folder, "clone", tarball), join(folder, tarball))
+  rmSync(join(folder, "clone"), { recursive: true })
+  const prefix = join(folder, "global")
+  const programs = [join(prefix, "bin"), dirname(process.execPath)]
+  const { text } = blocksIn(textOf("docs/start/install.md")).find((block) => block.text.includes("--global"))
+  await shellIn(folder, { programs, env: { npm_config_prefix: prefix } }).run(text)
+  return programs
 }
 
 /** What `lignum --version` prints for a commit. */

@@ -36,7 +36,7 @@ it.live("a batch settles, and `doctor` passes", () =>
     const programs = [join(folder, "bin"), dirname(process.execPath)]
     mkdirSync(programs[0])
     writeFileSync(join(programs[0], "lignum"), `#!/bin/sh\nexec node '${bundledMain()}' "$@"\n`, { mode: 0o755 })
-    const [l1Port, l2Port, ledgerPort, peerPort, apiPort] = yield* freePorts(5)
+    const [l1Port, l2Port, ledgerPort, peerPort] = yield* freePorts(4)
 
     const story = Effect.gen(function*() {
       const env = { CI: "true", HARDHAT_DISABLE_TELEMETRY: "true" }
@@ -53,27 +53,20 @@ it.live("a batch settles, and `doctor` passes", () =>
         "https://l1.example": l1.url,
         "WALLET": `0x${"7".repeat(40)} --settle-within "5 minutes"`,
         "team.example:4600": `127.0.0.1:${ledgerPort}`,
-        "team.example:9000": `127.0.0.1:${peerPort}`,
-        "0.0.0.0:9000": `127.0.0.1:${peerPort}`,
-        "--host 0.0.0.0": `--port ${ledgerPort}`,
+        "--recommended": `--recommended --first-peer 127.0.0.1:${peerPort}`,
         "1 million gas": "21000 gas",
-        // The wallet has never sent a transaction, and no one can type yes here.
-        "lignum deploy": "lignum deploy --yes",
-        "lignum node": `lignum node --api-port ${apiPort}`
+        "lignum up": "lignum up --yes"
       }
       const placeholders = new RegExp(Object.keys(values).map(RegExp.escape).join("|"), "g")
       const amend = (command) => command.replace(placeholders, (text) => values[text])
       const team = readerIn({ folder: join(folder, "team"), programs, env: {}, amend })
-      const [steps] = textOf("docs/rollup/testnet.md").split(/^## .*Watch it settle$/m)
-      for (const command of blocksIn(steps).filter(({ language }) => language === "sh").flatMap(({ text }) => commandsOf(text))) {
-        assert.notMatch(amend(command), /\.example|0\.0\.0\.0/, "the page has a placeholder that this test does not know")
-        if (/^lignum (validator run|post|node)\b/.test(command)) {
-          running.push(yield* Effect.forkScoped(team.keepRunning(command)))
-          continue
-        }
-        const [, account] = /'s account is (0x\w{40})/.exec(yield* team.run(command)) ?? []
-        if (account !== undefined) yield* Effect.promise(() => l1.rpc("hardhat_setBalance", account, toHex(parseEther("50"))))
-      }
+      const blocks = blocksIn(textOf("docs/rollup/testnet.md")).filter(({ language }) => language === "sh")
+      const [configure, up] = blocks.flatMap(({ text }) => commandsOf(text))
+      assert.notMatch(amend(configure + up), /\.example/, "the page has a placeholder that this test does not know")
+      const [, account] = /'s account is (0x\w{40})/.exec(yield* team.run(configure))
+      yield* Effect.promise(() => l1.rpc("hardhat_setBalance", account, toHex(parseEther("50"))))
+      running.push(yield* Effect.forkScoped(team.keepRunning(up)))
+      yield* Effect.raceAllFirst([team.printedBy("up", /The rollup runs/), ...running.map(Fiber.join)])
 
       const { stateUpdate: address } = JSON.parse(readFileSync(join(team.folder, "join.json"), "utf8"))
       const client = createPublicClient({ transport: http(l1.url) })

@@ -8,34 +8,22 @@
  */
 import { it } from "@effect/vitest"
 import { Effect } from "effect"
-import { cpSync, mkdtempSync, rmSync } from "node:fs"
+import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { dirname, join } from "node:path"
+import { join } from "node:path"
 import { hasGo } from "../../support/go.ts"
-import { blocksIn, textOf } from "../documents/pages.ts"
-import { packClone, shellIn } from "../install/user.ts"
+import { textOf } from "../documents/pages.ts"
+import { installGlobally } from "../install/user.ts"
 import { followPage } from "./followPage.ts"
 import { Pace } from "./Pace.ts"
 
 const speed = Number(process.env.LIGNUM_TEST_SPEED ?? 4)
 
-/** Installs the packed tarball as the manual says. Returns the folders of `lignum` and `node`. */
-const install = async (folder: string): Promise<ReadonlyArray<string>> => {
-  const { tarball } = await packClone(join(folder, "clone"))
-  cpSync(join(folder, "clone", tarball), join(folder, tarball))
-  rmSync(join(folder, "clone"), { recursive: true })
-  const prefix = join(folder, "global")
-  const programs = [join(prefix, "bin"), dirname(process.execPath)]
-  const { text } = blocksIn(textOf("docs/start/install.md")).find((block) => block.text.includes("--global"))
-  await shellIn(folder, { programs, env: { npm_config_prefix: prefix } }).run(text)
-  return programs
-}
-
 it.live.skipIf(!hasGo)("docs/rollup/testnet.md leads to a settled batch, and to a second prover that takes over, and is paid", () =>
   Effect.gen(function*() {
     const folder = mkdtempSync(join(tmpdir(), "lignum-testnet-"))
     console.log(`the logs are in ${folder}`)
-    const programs = yield* Effect.promise(() => install(folder))
+    const programs = yield* Effect.promise(() => installGlobally(folder))
     yield* Effect.scoped(followPage(textOf("docs/rollup/testnet.md"), folder, programs, new Pace(speed)))
     rmSync(folder, { recursive: true })
   }), (20 + 240 / speed) * 60_000)

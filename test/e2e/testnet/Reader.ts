@@ -1,9 +1,10 @@
 /** Someone who types a page's commands in a folder. The folder also gets the log of each command. */
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
-import { appendFileSync } from "node:fs"
+import { appendFileSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { runWatched } from "../../../src/platform/process/Watched.ts"
+import { until } from "../../support/until.ts"
 import { shellIn, userVariables } from "../install/user.ts"
 
 export interface ReaderOptions {
@@ -37,5 +38,11 @@ export const readerIn = ({ amend, folder, ...options }: ReaderOptions) => {
     })
   }, Effect.scoped)
 
-  return { folder, keepRunning, run }
+  /** Waits until a daemon has printed something. */
+  const printedBy = (name: string, pattern: RegExp): Effect.Effect<RegExpExecArray> =>
+    until(`${name} has printed ${pattern}`, () => pattern.exec(readFileSync(join(folder, `${name}.log`), "utf8")), {
+      within: "15 minutes"
+    })
+
+  return { folder, keepRunning, printedBy, run }
 }

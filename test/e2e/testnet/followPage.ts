@@ -1,7 +1,7 @@
-/** Follows the page "Deploy to a testnet". Only its placeholders, ports, addresses and one typed yes change. */
+/** Follows the page "Deploy to a testnet". Only its placeholders, ports, addresses and typed consents change. */
 import { assert } from "@effect/vitest"
 import { Deferred, Effect, Fiber } from "effect"
-import { copyFileSync, readFileSync } from "node:fs"
+import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { createPublicClient, http, isAddressEqual, parseEther } from "viem"
 import { stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
@@ -19,7 +19,6 @@ const warning = "anyone can forge this rollup's proofs"
 const commandsIn = (text: string): ReadonlyArray<string> =>
   blocksIn(text).filter(({ language }) => language === "sh").flatMap((block) => commandsOf(block.text))
 
-const isDaemon = (command: string): boolean => /^lignum (validator run|post|node)\b/.test(command)
 const lastLine = (text: string): string => text.trim().split("\n").at(-1)
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, " ")
 
@@ -35,50 +34,27 @@ export const followPage = Effect.fnUntraced(function*(page: string, folder: stri
   yield* Effect.forEach([l1.running, l2.running], (fiber) => watchOver(Fiber.join(fiber)))
   const [ledgerPort, peerPort] = yield* freePorts(2)
 
-  const readerAt = (name: string, provider: string, nodeFlags: string) => {
-    const values = {
-      "http://127.0.0.1:9545": l2.url,
-      "https://l1.example": provider,
-      "WALLET": `0x${"7".repeat(40)}`,
-      "team.example:4600": `127.0.0.1:${ledgerPort}`,
-      "team.example:9000": `127.0.0.1:${peerPort}`,
-      "0.0.0.0:9000": `127.0.0.1:${peerPort}`,
-      "--host 0.0.0.0": `--port ${ledgerPort}`,
-      // The wallet has never sent a transaction, and no one can type yes here.
-      "lignum deploy": "lignum deploy --yes",
-      "lignum node": `lignum node --api-port 0 ${nodeFlags}`
-    }
+  let link = ""
+  const readerAt = (name: string, provider: string) => {
     const amend = (command: string): string => {
+      const values = {
+        "http://127.0.0.1:9545": l2.url,
+        "https://l1.example": provider,
+        "WALLET": `0x${"7".repeat(40)}`,
+        "LINK": `'${link}'`,
+        "team.example:4600": `127.0.0.1:${ledgerPort} --first-peer 127.0.0.1:${peerPort}`,
+        "lignum up": "lignum up --yes",
+        "lignum join": "lignum join --yes --gossip-listen /ip4/127.0.0.1/tcp/0"
+      }
       const amended = command.replace(new RegExp(Object.keys(values).map(RegExp.escape).join("|"), "g"), (text) => values[text])
-      assert.notMatch(amended, /\.example|0\.0\.0\.0/, "the page has a placeholder that this test does not know")
+      assert.notMatch(amended, /\.example/, "the page has a placeholder that this test does not know")
       return amended
     }
-    return readerIn({ folder: join(folder, name), programs, env: pace.variables, amend })
+    const env = { ...pace.variables, ...name === "stranger" && { LIGNUM_API_PORT: "0" } }
+    return readerIn({ folder: join(folder, name), programs, env, amend })
   }
-  const team = readerAt("team", l1.urls[0], "")
-  const stranger = readerAt("stranger", l1.urls.toReversed().join(","), "--gossip-listen /ip4/127.0.0.1/tcp/0")
-
-  /** Types commands, and gives each new account the page's amount. Returns those accounts, and the daemons' fibers. */
-  const type = Effect.fnUntraced(function*(reader: typeof team, commands: ReadonlyArray<string>) {
-    const accounts = []
-    const daemons = []
-    for (const command of commands) {
-      if (isDaemon(command)) {
-        daemons.push(yield* watchOver(reader.keepRunning(command)))
-        continue
-      }
-      const printed = yield* reader.run(command)
-      const [, role, account] = /The (rollup|prover)'s account is (0x\w{40})/.exec(printed) ?? []
-      if (account === undefined) continue
-      assert.include(inOneLine(printed), warning)
-      for (const who of role === "rollup" ? ["the rollup", "each prover"] : []) {
-        assert.isTrue(etherFor(who, printed) <= etherFor(who, page), `the page names too little for ${who}:\n${printed}`)
-      }
-      yield* l1.fund(account, etherFor(role === "rollup" ? "the rollup" : "each prover", page))
-      accounts.push(account)
-    }
-    return { accounts, daemons }
-  })
+  const team = readerAt("team", l1.urls[0])
+  const stranger = readerAt("stranger", l1.urls.toReversed().join(","))
 
   const client = createPublicClient({ transport: http(l1.urls[0], { timeout: 60_000 }) })
   /** Waits until both providers have an update of this prover, so that no reorganisation drops it. */
@@ -95,21 +71,30 @@ export const followPage = Effect.fnUntraced(function*(page: string, folder: stri
     })
   }
 
-  const [ofTeam, ofStranger] = page.split(/^## .*independent prover.*$/m).map(commandsIn)
-  const watch = ofTeam.at(-1)
-  assert.match(watch, /^lignum watch /)
+  const [configure, up, joining] = commandsIn(page)
+  const watch = "lignum watch --join LINK --l1 https://l1.example --once"
+  const [forRollup, forProver] = ["the rollup", "each prover"].map((who) => etherFor(who, page))
 
   const story = Effect.gen(function*() {
     yield* until("both chains have their history", () => l1.consensus.isLive && l2.isLive())
     const history = { ...l1.consensus.seen }
-    const { accounts: [payer, first], daemons } = yield* type(team, ofTeam.slice(0, -1))
+    const configured = yield* team.run(configure)
+    const [, payer] = /account is (0x\w{40})/.exec(configured)
+    assert.include(inOneLine(configured), warning)
+    assert.isTrue(etherFor("and send", configured) <= forRollup + forProver, `the page has less:\n${configured}`)
+    yield* l1.fund(payer, forRollup + forProver)
+    yield* watchOver(team.keepRunning(up))
+    link = (yield* team.printedBy("up", /its page: (\S+)/))[1]
+    const [, first] = yield* team.printedBy("up", /prover (0x\w{40}) is registered/)
     yield* settledBy(first)
     const shown = inOneLine(yield* team.run(watch))
     assert.match(shown, /L1 has settled up to batch [1-9]/)
     assert.include(shown, warning)
 
-    copyFileSync(join(team.folder, "join.json"), join(stranger.folder, "join.json"))
-    const { accounts: [second] } = yield* type(stranger, ofStranger)
+    yield* watchOver(stranger.keepRunning(joining))
+    const [, amount, second] = yield* stranger.printedBy("join", /send ([\d.]+) ETH to (0x\w{40})/)
+    assert.isTrue(parseEther(amount) <= forProver, `the page names less than ${amount} ETH for a prover`)
+    yield* l1.fund(second, forProver)
     yield* settledBy(second)
     const { alarms, rollup } = JSON.parse(lastLine(yield* team.run(`${watch} --json`)))
     assert.deepStrictEqual(alarms.filter(({ code }) => !page.includes(`\`${code}\``)), [], "the page announces no such alarm")
@@ -120,8 +105,8 @@ export const followPage = Effect.fnUntraced(function*(page: string, folder: stri
       assert.isNotEmpty(peers.connected, "the provers are connected")
     }
 
-    // The first prover is the next leader.
-    yield* Fiber.interrupt(daemons.at(-1))
+    // The first prover is the next leader. `up` would restart it after a kill, so it freezes.
+    process.kill(Number(readFileSync(join(team.folder, "logs/prover.pid"), "utf8")), "SIGSTOP")
     yield* settledBy(second, yield* Effect.promise(() => client.getBlockNumber()))
 
     const before = yield* Effect.promise(() => l1.balanceOf(second))
