@@ -46,7 +46,7 @@ const seatOf = (usual: Setting, change: Partial<Surroundings>): Effect.Effect<Se
 
 const meanWaitOf = ({ meanWait }: Outcome): number => meanWait ?? Infinity
 
-/** In percent. The exception is a known limit, which `docs/reference/measurements.md` states. */
+/** The profit that honest provers must keep, in percent. In spikes, `grabs` leaves them 89.8 %, a known limit. */
 const leastKept = (surroundings: string, player: PlayerName): number => surroundings === "spikes" && player === "grabs" ? 89 : 90
 
 const rowsOf = Effect.fnUntraced(function*(name: string, { honest, play }: Seat): Effect.fn.Return<Array<Bar>> {

@@ -3,6 +3,10 @@
  *
  * Known limit: a prover that registers right before a checkpoint changes whom L1 chooses. It gains one more chance to
  * be chosen, for a tenth of one update's pots, and must lock a bond for a day.
+ *
+ * Known limit: the submitter can steer who gets the right to the redundant proof, by choosing where the update ends. A
+ * submitter that wins all races can give its own second account every such right, with the rolled-over shares (RW-12).
+ * That account must still really prove the blocks again.
  */
 import { type Address, type CheckpointId, zeroAddress } from "../Hash.ts"
 import type { StatedTransition } from "./Transition.ts"

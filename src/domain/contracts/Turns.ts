@@ -6,6 +6,14 @@
  *   vary by their choice of blocks. It also depends on whose update came last, and on which provers leave.
  * - A missed turn halves the holder's reputation only at the next update or revert, so a prover that leaves before then
  *   keeps its reputation. The prover that moves into the vacant place also escapes the penalty for its missed turns.
+ *
+ * Known limit: bounties can be spoiled, or farmed. L1 pays a turn's bounty once, and at most what the reserve holds.
+ * Anyone can send an update that names the holder as its submitter. So a rival can send a small update while the
+ * reserve is low, and the holder gets only that small bounty. And if blocks have no fees, a sole registered prover can
+ * wait for its turn, settle one block, and earn the bounty every 5 hours.
+ *
+ * Known limit: some pending Groth16 updates can be front-run from the mempool, such as those of a single block (ST-8).
+ * Outside of turns, the copier then earns the submitter's share. The pay for the proofs themselves is safe.
  */
 import { max } from "effect/BigInt"
 import type { BlockNumber } from "../Amount.ts"

@@ -3,6 +3,9 @@
  *
  * A rival that ignores the order and outbids wins every race. Each node that goes first then pays for its update's
  * bytes, and no fund refunds them. So a node that keeps losing goes last, and sends only if the rival has not.
+ *
+ * Known limit: a rival that ignores the order still causes lost races in a backlog. A node yields after two losses in a
+ * row, but each win resets that count.
  */
 import { hasFund, type WithMarket } from "../contracts/MarketRules.ts"
 import { headStartsBehind } from "./RaceOrder.ts"

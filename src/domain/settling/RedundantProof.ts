@@ -1,6 +1,9 @@
 /**
  * The decisions about a redundancy turn (RW-4): whether a second proof of an update's blocks earns anything, and of what it can be made.
  * Pure; `prover/roles/settler/RedundancyTurns.ts` acts on it.
+ *
+ * Known limit: a busy fleet makes fewer redundant proofs. A node begins one only on a worker for which no new block or
+ * merge waits.
  */
 import { Option, Result, Schema } from "effect"
 import { BlockNumber } from "../Amount.ts"

@@ -135,7 +135,7 @@ const listed = {
 }
 
 /** Their commands start the tests themselves. `Commands.test.ts` checks that the scripts exist. */
-const aboutTests = ["CONTRIBUTING.md", "docs/contributor/testing.md", "docs/contributor/universe.md", "examples/sp1/README.md"]
+const aboutTests = ["CONTRIBUTING.md", "docs/contributor/testing.md", "examples/sp1/README.md"]
 
 /** Their commands need an incident. `Commands.test.ts` checks each one's flags, and `guides/Lifecycle.long.test.ts` plays the rollup's. */
 const runbooks = ["docs/prover/keys.md", "docs/prover/troubleshooting.md", "docs/rollup/decisions.md", "docs/rollup/recovery.md"]

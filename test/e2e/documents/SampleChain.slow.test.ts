@@ -97,25 +97,22 @@ describe.skipIf(!hasGo)("the sample chain", () => {
     expectRow("longest settlement latency", minutesOf, "settlement latency")
     expectRow("the same with an absent leader", minutesOf, "absent leader")
 
-    for (const [index, start] of ["15 million", "1 million", "the same"].entries()) {
-      const costs = ["cost a day", "cost in a spike"].map((name) => etherOf(chains[index], name))
-      expectRounded(rowOf("docs/start/faq.md", start), [minutesOf(chains[index], "settlement latency"), ...costs])
+    const expectHeadline = (start, read, name) => {
+      expectRounded(rowOf("README.md", start), [printed.configure, printed.quiet].map((chain) => read(chain, name)))
     }
+    expectHeadline("A day, at a base fee of 1 gwei", etherOf, "cost a day")
+    expectHeadline("A day, at 100 gwei", etherOf, "cost in a spike")
+    expectHeadline("Settlement latency", minutesOf, "settlement latency")
+    expectHeadline("The same if", minutesOf, "absent leader")
 
     const gasOf = (chain) => ["open race", "led runs"].map((rule) => parseFloat(valueOf(chain, rule)))
     expectRounded(rowOf("docs/rollup/alternatives.md", "L1 gas a day"), gasOf(printed.configure))
     expectRounded(rowOf("docs/rollup/alternatives.md", "the same with a million"), gasOf(printed.quiet))
-    expectRounded(rowOf("README.md", "L1 gas a day"), gasOf(printed.configure).toReversed())
-    const [led, race] = [printed.configure, printed.race].map((rule) => minutesOf(rule, "settlement latency"))
-    expectRounded(rowOf("README.md", "Longest"), [led, race])
-    expectRounded(rowOf("README.md", "The same if"), [minutesOf(printed.configure, "absent leader"), race])
   })
 
   it("has the headline amounts of the guides", () => {
     const twoDigits = (output, name) => `${Number(etherOf(output, name).toPrecision(2))} ETH`
     const [day, once] = [twoDigits(printed.configure, "cost a day"), twoDigits(printed.deploy, "cost to deploy")]
-    expectPhrases("README.md", [`costs its team ${day} a day`, `costs ${twoDigits(printed.quiet, "cost a day")}.`])
-    expectPhrases("docs/start/faq.md", [`pays ${once} once`, `a bond of ${deployed.bond}`])
     expectPhrases("docs/rollup/costs.md", [`costs ${day} a day`, `costs ${once} once`])
     expectPhrases("docs/rollup/deployment.md", [`costs ${day} a day`, `needs ${once} to deploy`])
     const lead = `For ${minutesOf(printed.deploy, "lead time")} minutes after the checkpoint`

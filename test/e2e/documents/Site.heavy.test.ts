@@ -42,7 +42,6 @@ const search = async (words) => {
 }
 
 it.each([
-  ["reorg", "/docs/start/faq.html#what-happens-in-an-l1-reorg"],
   ["rotate validator key", "/docs/rollup/decisions.html#replace-a-validator"],
   ["slashing", "/docs/start/how-it-works.html#what-a-prover-can-lose"],
   ["unstake", "/docs/prover/maintenance.html#leave"],

@@ -57,10 +57,10 @@ const groupLine = ({ commands, group }) => {
   return `- ${group.replace(/^t/, "T")}: ${links.join(", ")}.`
 }
 
-/** The options that at least three of some commands explain in the same words. Each name has its most frequent meaning. */
+/** The options that at least two of some commands explain in the same words. Each name has its most frequent meaning. */
 const sharedBy = (commands) => {
   const alike = Map.groupBy(commands.flatMap(([, { flags }]) => flags), (flag) => flagRow(flag).join())
-  const frequent = [...alike.values()].filter(({ length }) => length >= 3).toSorted((one, other) => other.length - one.length)
+  const frequent = [...alike.values()].filter(({ length }) => length >= 2).toSorted((one, other) => other.length - one.length)
   return Array.dedupeWith(frequent.map(([flag]) => flag), (one, other) => one.name === other.name)
 }
 

@@ -1,5 +1,5 @@
 /**
- * `npm run -s universe`: whole nodes meet random faults in virtual time. See `docs/contributor/universe.md`.
+ * `npm run -s universe`: whole nodes meet random faults in virtual time. See `README.md` beside this file.
  *
  * Progress goes to stderr. With --json, the last line of stdout is one JSON object. Ends with 0 if
  * every bar holds, with 1 if one does not, and with 2 if it was called wrongly.

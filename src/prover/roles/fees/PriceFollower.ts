@@ -87,7 +87,7 @@ export const makePriceFollower = Effect.fnUntraced(function*(
     const first = yield* Stream.runHead(watcher.changes()).pipe(Effect.flatMap(Effect.fromOption), Effect.orDie)
     tip = first.tip.number
     yield* reader.start(certifiedBlocks(first))
-    yield* runLoops({ "follow L1's tip": Stream.runForEach(watcher.changes(), hearL1) })
+    yield* runLoops({ "follow L1": Stream.runForEach(watcher.changes(), hearL1) })
     yield* reader.watch()
   })
   const showFlagging = (state: Flagging): Effect.Effect<void> => {

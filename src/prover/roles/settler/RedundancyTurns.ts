@@ -131,7 +131,7 @@ export class RedundancyTurns {
   readonly run = Effect.fnUntraced(function*(this: RedundancyTurns, tick: Duration.Input) {
     const [rollup, wakeup, orObstacle] = [yield* RollupView, new Wakeup(), makeOrObstacle("make its redundant proof")]
     let shown: OpenTurn | undefined
-    yield* runLoops({ "hear L1 for redundancy turns": wakeup.follow(rollup.changes) })
+    yield* runLoops({ "hear L1 for redundant proofs": wakeup.follow(rollup.changes) })
     return yield* wakeup.loop(Effect.gen({ self: this }, function*() {
       const { block, own } = yield* rollup.present
       const turns = this.#follow(own.turns)
