@@ -53,11 +53,11 @@ contract MergeCreditsTest is Settlement {
     }
 
     function test_RW11_eachFurtherCreditIsRefunded() public {
-        vm.assertEq(_extraRefund(8, 7), 6 * 2_900);
+        vm.assertEq(_extraRefund(8, 7), 6 * 2_800);
     }
 
     function test_RW11_noMoreCreditsAreRefundedThanThereAreBlocks() public {
-        vm.assertEq(_extraRefund(8, 300), 7 * 2_900);
+        vm.assertEq(_extraRefund(8, 300), 7 * 2_800);
     }
 
     /// @dev The cheapest padding names a second account first, and one whose storage the update writes anyway.
@@ -68,7 +68,7 @@ contract MergeCreditsTest is Settlement {
         uint64[5] memory sizes = [uint64(3), 4, 16, 64, 128];
         for (uint256 i; i < sizes.length; ++i) {
             (Settled memory sole, Settled memory padded) = _compare(sizes[i], sizes[i] - 1);
-            vm.assertLt(2_900 * uint256(sizes[i] - 2), padded.gas - sole.gas, "what padding adds to the refund");
+            vm.assertLt(2_800 * uint256(sizes[i] - 2), padded.gas - sole.gas, "what padding adds to the refund");
         }
     }
 
@@ -79,7 +79,7 @@ contract MergeCreditsTest is Settlement {
         vm.assertEq(_extraRefund(8, 7), 0);
         rules.minPot = 1 gwei;
         _deploy(rules, Defaults.shares());
-        vm.assertEq(_extraRefund(8, 7), 6 * 2_900);
+        vm.assertEq(_extraRefund(8, 7), 6 * 2_800);
         rules.assignedBlocks = true;
         _deploy(rules, Defaults.shares());
         vm.assertEq(_extraRefund(8, 7), 0);
@@ -92,13 +92,11 @@ contract MergeCreditsTest is Settlement {
         vm.assertEq(_extraRefund(8, 7), 0);
     }
 
-    function test_RW11_noCreditIsRefundedWhileTheVaultHasNoMoneyForFees() public {
-        _settle(uint64(vault.unallocated() / FEES) + 2, 0, MERGER);
-        // The money that backs debts is no money for new pots.
-        fund(vault.owed() + 1 gwei - 1);
-        vm.assertEq(_extraRefund(8, 7), 0);
-        fund(1);
-        vm.assertEq(_extraRefund(8, 7), 6 * 2_900);
+    function test_RW3_aSoleMergerKeepsEveryCreditIfNoneIsRefunded() public {
+        MarketRules memory rules = Defaults.market();
+        rules.minPot = 0;
+        _deploy(rules, Defaults.shares());
+        vm.assertEq(_settle(8, 7, MERGER).credits, 7);
     }
 
     function _deploy(MarketRules memory rules, IRewardVault.Shares memory shares) private {

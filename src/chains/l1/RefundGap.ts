@@ -43,7 +43,7 @@ const readReceipts = async (options: GapOptions, rules: MarketRules, revision: n
   const updates = await readRecentUpdates(client, deployment.registry, deployment.block)
   return Promise.all(updates.map(async ({ blocks, checkpoint, credits: all, end, gas, system }) => {
     const { number } = await client.readContract({ ...registry, functionName: "record", args: [checkpoint] })
-    // Credits in a receipt show that the pots had money and a merge share.
+    // Credits in a receipt show that the pots have a merge share.
     const credits = refundedCredits({ market: rules, shares: defaultShares }, { blocks, credits: all }, revision)
     const proof = { system, credits, distance: Number(number) - end }
     // A small update that comes early gets less on purpose, so each counts as if it had come late.

@@ -35,6 +35,10 @@ describe("RW-3: a sole merger", () => {
     expect(creditsOf([one, one, one])).toEqual({ merges: [6_000_000_004n], refund: 100_000n })
   })
 
+  it("gets a credit for each merge if the fund refunds none", () => {
+    expect(creditsOf([one, one, one], {}, { minPot: 0n }).merges).toHaveLength(3)
+  })
+
   it("gets a credit for each merge before the seventh revision", () => {
     expect(creditsOf([one, one, one], { revision: 6 })).toEqual({ merges: Array(3).fill(2_000_000_001n), refund: 100_000n })
   })
@@ -44,13 +48,12 @@ describe("RW-11: the fund refunds", () => {
   const shared = [one, other, one]
 
   it("each further merge credit, up to one for each block", () => {
-    expect(creditsOf(shared).refund).toBe(100_000n + 2n * 2_900n)
-    expect(creditsOf([...shared, ...shared]).refund).toBe(100_000n + 3n * 2_900n)
+    expect(creditsOf(shared).refund).toBe(100_000n + 2n * 2_800n)
+    expect(creditsOf([...shared, ...shared]).refund).toBe(100_000n + 3n * 2_800n)
   })
 
   it.each([
     ["before the seventh revision", { revision: 6 }, {}, {}],
-    ["while the vault has no money for fees", { unallocated: 10n ** 9n - 1n }, {}, {}],
     ["if pots may be empty", {}, { minPot: 10n ** 9n - 1n }, {}],
     ["with assigned blocks", {}, { assignedBlocks: true }, {}],
     ["without a merge share", {}, {}, { leaf: 7_500, merge: 0 }]

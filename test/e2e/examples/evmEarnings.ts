@@ -33,7 +33,10 @@ export const earningsByTheRules = async (l1, address, { market, shares }, batche
     const { checkpoints, leaves, mergers } = decodeFunctionData({ abi: stateUpdateAbi, data: input }).args.find((each) => each.leaves)
     const settled = batches.slice(Number(event.args.fromNumber), Number(event.args.toNumber))
     const part = timestamp - updatedAt >= market.updateInterval ? 1 : Math.min(settled.length / market.updateBlocks, 1)
-    const gas = Math.floor(part * market.refundUpdateGas) + settled.length * market.refundBlockGas
+    const newMergers = mergers.slice(-settled.length)
+    const paidMergers = new Set(newMergers).size === 1 ? newMergers.slice(0, 1) : newMergers
+    const forCredits = 2_800 * Math.max(paidMergers.length - 1, 0)
+    const gas = Math.floor(part * market.refundUpdateGas) + settled.length * market.refundBlockGas + forCredits
     earned.push({ account: from, kind: "refund", amount: BigInt(gas) * baseFeePerGas })
     updatedAt = timestamp
     for (const { number, totalProverFees } of checkpoints.filter((each) => each.number > allowance.number)) {
@@ -52,7 +55,6 @@ export const earningsByTheRules = async (l1, address, { market, shares }, batche
       const again = credits.find(({ args }) => creditKinds[args.kind] === "redundancy" && Number(args.number) === header.number)
       if (again) earned.push({ account: again.args.account.toLowerCase(), kind: "redundancy", amount: share(shares.redundancy) })
     }
-    const paidMergers = mergers.slice(-settled.length)
     for (const merger of paidMergers) earned.push({ account: merger.toLowerCase(), kind: "merge", amount: forMerges / BigInt(paidMergers.length) })
   }
   return earned

@@ -104,7 +104,7 @@ const expectWithin = (most) =>
     expect(usual.refund).toBeLessThanOrEqual(most.refund)
     expect(usual.refund).toBeGreaterThan(1.1 * usual.gas)
     expect(day).toBeLessThanOrEqual(most.day)
-    expect(padded.refund - usual.refund).toBe(2_900 * (size - 2))
+    expect(padded.refund - usual.refund).toBe(2_800 * (size - 2))
     expect(padded.gas - usual.gas, "padding gains nothing").toBeGreaterThan(padded.refund - usual.refund)
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 

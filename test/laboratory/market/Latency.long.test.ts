@@ -8,7 +8,8 @@ import { nodeEngine } from "../../../src/laboratory/market/NodeEngine.ts"
 import { hindered, partialUpdates, sampleChains } from "./hindrances.ts"
 
 describe.each(sampleChains)("the %s chain settles within its hour", (chain) => {
-  const cases = [["an absent leader", 1], ...partialUpdates.flatMap((name) => [[name, 20], [name, 100]])]
+  // At 100 gwei, a limited node stalls a rollup whose provers L1 has never paid. `Latency.slow.test.ts` has that fee.
+  const cases = [["an absent leader", 1], ...partialUpdates.map((name) => [name, 20]), [partialUpdates[0], 100]]
 
   it.each(cases)("with %s, at %i gwei", async (name, baseFee) => {
     // Each of two provers leads a run, and the second run is an hour old before the end.

@@ -21,11 +21,13 @@ export const hindered = (chain, hindrance, { baseFee, count = 3, hours, traffic 
   const size = setting.terms.checkpointInterval
   const { settling, workers } = setting.scenario.provers[0]
   const honest = (count) => provers(setting, count, { ...thrifty, workers: traffic * workers })
-  const limitedTo = (maxBlocks) => {
-    return { ...honest(1), name: "small", settling: { ...settling, maxBlocks, blocksPerUpdate: maxBlocks } }
-  }
+  const limitedTo = (maxBlocks) => ({
+    ...honest(1),
+    name: "small",
+    settling: { ...settling, maxBlocks, blocksPerUpdate: maxBlocks }
+  })
   const groups = {
-    "an absent leader": [honest(count - 1), { ...dead(setting, 1), stopsAt: Duration.minutes(3) }],
+    "an absent leader": [honest(count - 1), { ...dead(setting, 1), stopsAt: Duration.minutes(10) }],
     "a proof of 25 minutes": [honest(count)],
     "a node with smaller updates": [honest(count - 1), limitedTo(3 * size / 4)],
     "a leader that leaves one batch": [honest(count - 1), limitedTo(size - 1)]

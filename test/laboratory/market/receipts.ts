@@ -77,9 +77,10 @@ export const realRollup = Effect.fnUntraced(function*({ rollup: { parameters }, 
       checkpoint = yield* register(world, chain.at(-1))
     }
     const checkpoints = chain.filter(({ number }) => number > from)
-    const shape = { blocks, checkpoints: checkpoints.length, headers: chain.at(-1).number - end }
+    const headers = chain.at(-1).number - end
     const statement = new Statement({ from: refOf(from), leaves: leavesOf(Array.range(from + 1, end), payees) })
-    const proof = prove(blocks, shape.headers)
+    const proof = prove(blocks, headers)
+    const shape = { blocks, headers, checkpoints: checkpoints.length, credits: proof.mergers.length }
     const sent = { statement, submitter: provers[0], system: 1, tooFew: 0, checkpoints, ...proof }
     return { shape, ...paid, checkpoint, update: yield* settle(world, sent), lost: yield* settleTooLate(world, sent) }
   })

@@ -65,9 +65,9 @@ describe("ST-12: the runs of a new rollup", () => {
 
 describe("the forecast of led runs", () => {
   it("names the target from which no more gas is saved, and that target gets that gas", () => {
-    expect(factsOf(quiet)).toContain("a longer target 26.9 million gas a day for a new rollup with a `settleWithin` of 1 h 47 min")
+    expect(factsOf(quiet)).toContain("a longer target 26.9 million gas a day for a new rollup with a `settleWithin` of 1 h 48 min")
     expect(factsOf({ ...quiet, settleWithin: "40 minutes" })).toContain("a longer target 26.9 million gas")
-    expect(figuresOf({ ...quiet, settleWithin: "107 minutes" }).gas).toBe(Math.round(cheapest(marketOf(settingOf(quiet)).workload, 86_400_000).gasADay / 1e6))
+    expect(figuresOf({ ...quiet, settleWithin: "108 minutes" }).gas).toBe(Math.round(cheapest(marketOf(settingOf(quiet)).workload, 86_400_000).gasADay / 1e6))
     expect(factsOf(patient)).toContain("a longer target saves no gas")
   })
 

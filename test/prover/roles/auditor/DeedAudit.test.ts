@@ -3,6 +3,7 @@ import { rulesOf } from "../../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters as parameters } from "../../../../src/domain/contracts/ProtocolParameters.ts"
 import { raceTerms, updateCredits } from "../../../../src/domain/contracts/UpdateRewards.ts"
 import { auditDeed } from "../../../../src/prover/roles/auditor/DeedAudit.ts"
+import { expectedOf } from "../../../../src/prover/roles/settler/Assembly.ts"
 import { prover } from "../../../domain/builders.ts"
 
 const [account, early, late] = [prover(1), prover(2), prover(3)]
@@ -28,6 +29,21 @@ it("RW-3: after an overlap, the auditor takes the merge credits of the contract'
   assert.isNotEmpty(audit(3, mergers, 2))
   assert.isNotEmpty(audit(3, [early, late]))
   assert.isNotEmpty(audit(1, [late, account]))
+})
+
+it("RW-3: a sole merger's update passes the audit of either revision, whichever one the settler has assumed", () => {
+  const found = { checkpoints: [], baseFee: 0n, unallocated: 10n ** 19n, protocolReserve: 0n }
+  const leaves = blocks.map((block) => ({ ...block, proverFees: 10n ** 18n + 7n }))
+  const update = { mergers: [account, account, account], statement: { from: { number: 0 }, leaves, to: { number: 4 } } }
+  const facts = { ...found, submitter: account, terms: raceTerms, blocks: leaves, mergers: update.mergers, settledAt: 1n }
+  const differences = (assumed, revision, paid = revision) => {
+    const credits = updateCredits(parameters, { ...facts, revision: paid })
+    const deed = { at: { timestamp: 1n }, update: { ...found, first: 1, holder: null, bounty: 0n }, credits }
+    const stored = expectedOf(update, updateCredits(parameters, { ...facts, revision: assumed }))
+    return auditDeed({ account, parameters, revision }, deed, stored)
+  }
+  assert.isEmpty([...differences(6, 6), ...differences(6, 7), ...differences(7, 6), ...differences(7, 7)])
+  assert.isNotEmpty(differences(6, 6, 7))
 })
 
 it("RW-11: only the rollup's first update may get a smaller refund than the node's clock suggests", () => {
