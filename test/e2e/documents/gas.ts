@@ -70,6 +70,9 @@ This page is generated from receipts on geth under Ethereum's fork Amsterdam
 
 ${table(["transaction", "Groth16", "merged, without its proof"], updates)}
 
+The merged proofs are UltraHonk's, and three provers have shared their merges. With one merger, each block takes 3,000
+less, and with a verifier that inherits WorkVerifier another 1,200 less.
+
 For a merged proof, add [its verifier's gas](measurements.md#the-gas-of-verifiers). An update in an
 open race takes ${rounded(forkGas.Amsterdam.booking)} less, and [new storage](../spec/limits.md#new-storage) costs extra.
 
