@@ -9,7 +9,7 @@
  */
 import { seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
 import type { Piece } from "../src/domain/forest/Forest.ts"
-import type { Peers } from "../src/domain/planning/Peers.ts"
+import type { Peers } from "../src/domain/planning/peers/Peers.ts"
 import { Planner } from "../src/domain/planning/Planner.ts"
 import { quantile } from "./BlockStream.ts"
 import { drawFleet, type Fleet, workersOf } from "./Fleets.ts"

@@ -7,9 +7,9 @@
  * of the run, which no fleet changes. So the *delay* after a run's last batch is reported too. The first run is left out.
  */
 import { seededRandom } from "../src/devnet/ledger/SeededRandom.ts"
-import { provers, trial } from "../src/laboratory/market/Experiments.ts"
+import { provers, varied } from "../src/laboratory/market/Experiments.ts"
 import { type Market, marketOf } from "../src/laboratory/market/Market.ts"
-import { slot } from "../src/laboratory/market/pure/Chain.ts"
+import { slot } from "../src/laboratory/market/pure/PureChain.ts"
 import { quantile } from "./BlockStream.ts"
 import { drawProver, type FleetProver, usefulOf, workersOf } from "./Fleets.ts"
 import { playPlanners } from "./led/play.ts"
@@ -37,7 +37,7 @@ const drawFleet = (seed: string): ReadonlyArray<FleetProver> => {
 export const marketFor = (fleet: ReadonlyArray<FleetProver>, hours: number, seed: number, chain: Chain = sampleChain): Market => {
   const setting = configured(usualSetting(seed), true, sampleSpeed, chain)
   const groups = fleet.map(({ capacity, speed }, i) => provers(setting, 1, { name: `${i}`, workers: capacity, speed }))
-  return marketOf(trial(setting, { hours, baseFee: 1, provers: [groups[0]!, ...groups.slice(1)], demand: { spread: 0.3 } }))
+  return marketOf(varied(setting, { hours, baseFee: 1, provers: [groups[0]!, ...groups.slice(1)], demand: { spread: 0.3 } }))
 }
 
 /** In seconds. */

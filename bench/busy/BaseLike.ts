@@ -18,7 +18,7 @@ import { type Forecast, forecast, room } from "../../src/domain/source/Sizing.ts
 import type { SourceBlock } from "../../src/domain/source/SourceChain.ts"
 import type { GasSchedule } from "../../src/domain/source/Surcharge.ts"
 import { type Market, marketOf } from "../../src/laboratory/market/Market.ts"
-import { Scenario, type ScenarioJson } from "../../src/laboratory/market/Scenario.ts"
+import { Scenario, type ScenarioJson } from "../../src/laboratory/market/ScenarioFile.ts"
 import { readStudy } from "../../src/laboratory/market/Study.ts"
 import { sizesOf, workloadOf } from "../../src/rollup/config/Workload.ts"
 import { addressOf, bulkMark, precompiles } from "../../src/rollup/sources/CallCounter.ts"

@@ -3,8 +3,8 @@
  */
 import { Effect } from "effect"
 import { formatLog, type RpcLog } from "viem"
-import { decodeInTurns, type TimedLog } from "../../src/chains/l1/EventDecoder.ts"
-import type { L1Event } from "../../src/chains/l1/Events.ts"
+import { decodeInTurns, type TimedLog } from "../../src/chains/l1/logs/EventDecoder.ts"
+import type { L1Event } from "../../src/chains/l1/logs/Events.ts"
 import { checkResult } from "../../src/chains/l1/providers/Replies.ts"
 import type { History } from "./History.ts"
 

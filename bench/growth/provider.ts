@@ -4,7 +4,7 @@
 import { Cause, Clock, Deferred, Effect, Exit, Logger, Option } from "effect"
 import { Wei } from "../../src/domain/Amount.ts"
 import { toAddress, toHex32, TransactionHash } from "../../src/domain/Hash.ts"
-import { Funded, L1Position } from "../../src/chains/l1/Events.ts"
+import { Funded, L1Position } from "../../src/chains/l1/logs/Events.ts"
 import { followL1 } from "../../src/chains/l1/view/Follower.ts"
 import { L1, L1Unavailable } from "../../src/chains/l1/L1.ts"
 import { Pacer } from "../../src/chains/l1/providers/Pacer.ts"

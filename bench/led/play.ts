@@ -3,12 +3,12 @@
  */
 import { type Leaf, Proof } from "../../src/domain/Proof.ts"
 import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
-import type { Hint } from "../../src/domain/planning/Hint.ts"
+import type { Hint } from "../../src/domain/planning/peers/Hint.ts"
 import { wantsBooking } from "../../src/domain/settling/Booking.ts"
 import type { UpdatePlan } from "../../src/domain/settling/UpdatePlan.ts"
 import { Books } from "../../src/laboratory/market/Books.ts"
 import { inStartOrder, type Market } from "../../src/laboratory/market/Market.ts"
-import { Chain, slot, systemId } from "../../src/laboratory/market/pure/Chain.ts"
+import { Chain, slot, systemId } from "../../src/laboratory/market/pure/PureChain.ts"
 import { Ledger } from "../../src/laboratory/market/pure/Ledger.ts"
 import { Prover, refOf } from "./Prover.ts"
 

@@ -4,13 +4,13 @@
  */
 import { Array, Duration, Effect } from "effect"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
-import { type Deviation, inWei, provers, type Trial, trial } from "../../src/laboratory/market/Experiments.ts"
+import { type Deviation, inWei, provers, type Variation, varied } from "../../src/laboratory/market/Experiments.ts"
 import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
 import { type Engine, pureEngine } from "../../src/laboratory/market/PureEngine.ts"
-import type { ProverGroup } from "../../src/laboratory/market/Scenario.ts"
+import type { ProverGroup } from "../../src/laboratory/market/ScenarioFile.ts"
 
-export interface Surroundings extends Omit<Trial, "provers"> {
+export interface Surroundings extends Omit<Variation, "provers"> {
   /** Further provers. */
   readonly others?: ReadonlyArray<ProverGroup>
   /** How the seat differs from the honest provers, for example by its speed or its number of bonds. */
@@ -48,7 +48,7 @@ export const poor = (setting: Setting): ProverGroup => {
   return provers(setting, 1, { name: "poor", settling: { ...settling, maxFeePerGas: inWei(20) } })
 }
 
-type Shocks = NonNullable<Trial["shocks"]>
+type Shocks = NonNullable<Variation["shocks"]>
 
 /** A shock after 3 hours, and again after 13. */
 export const twice = (shock: Omit<Shocks[number], "at">): Shocks => [3, 13].map((at) => ({ at: `${at} hours`, ...shock }))
@@ -57,7 +57,7 @@ export const twice = (shock: Omit<Shocks[number], "at">): Shocks => [3, 13].map(
 export const seated = (setting: Setting, surroundings: Surroundings, player: PlayerName): Setting => {
   const { machines, others = [], seat, ...given } = surroundings
   const own = provers(setting, 1, { ...machines, ...seat, name: "seat", player })
-  return trial(setting, { ...given, provers: [own, provers(setting, 2, machines), ...others] })
+  return varied(setting, { ...given, provers: [own, provers(setting, 2, machines), ...others] })
 }
 
 export interface Seat {

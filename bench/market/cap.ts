@@ -7,7 +7,7 @@ import { ProverGas } from "../../src/domain/Amount.ts"
 import { evmWitnessCap } from "../../src/domain/source/BatchCap.ts"
 import { assumedSpeed } from "../../src/domain/source/Sizing.ts"
 import { drawsOf } from "../../src/laboratory/market/Draws.ts"
-import { hour, provers, trial } from "../../src/laboratory/market/Experiments.ts"
+import { hour, provers, varied } from "../../src/laboratory/market/Experiments.ts"
 import { type Market, marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import { pureEngine } from "../../src/laboratory/market/PureEngine.ts"
 import type { Bar } from "../Report.ts"
@@ -39,7 +39,7 @@ export const busyChain = (usual: Setting, meanGas: number, { maxBlockGas, ...lim
 }
 
 const marketFor = (setting: Setting, hours: number, baseFee: number): Market => {
-  return marketOf(trial(setting, { hours, baseFee, provers: setting.scenario.provers }))
+  return marketOf(varied(setting, { hours, baseFee, provers: setting.scenario.provers }))
 }
 
 /** In ETH, by what the rollup has paid for each batch. */

@@ -3,7 +3,7 @@
  */
 import { Effect } from "effect"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
-import { provers, run, trial } from "../../src/laboratory/market/Experiments.ts"
+import { provers, run, varied } from "../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../src/laboratory/market/NodeEngine.ts"
 import { replayDevnet } from "../replay.ts"
@@ -12,7 +12,7 @@ import type { Part } from "./Part.ts"
 
 export const speed: Part = Effect.fnUntraced(function*(setting) {
   const since = cpuTime()
-  yield* run(trial(setting, { hours: 720, baseFee: 0.1, provers: [provers(setting, 100)] }))
+  yield* run(varied(setting, { hours: 720, baseFee: 0.1, provers: [provers(setting, 100)] }))
   return [{ id: "30 days with 100 provers: CPU", value: (cpuTime() - since) / 1_000, unit: "s", atMost: 60 }]
 })
 
@@ -22,7 +22,7 @@ const figuresOf = ({ medianWait, perBlock, provers: [prover], settledBlocks, upd
 }
 
 export const engines: Part = Effect.fnUntraced(function*(setting) {
-  const both = trial(setting, { hours: 0.75, baseFee: 10 })
+  const both = varied(setting, { hours: 0.75, baseFee: 10 })
   const [pure, nodes] = [figuresOf(yield* run(both)), figuresOf(yield* nodeEngine(marketOf(both)))]
   const value = 100 * Math.max(...pure.map((figure, i) => Math.abs(figure / nodes[i]! - 1)))
   return [{ id: "engines: largest difference", value, unit: "%", atMost: 5 }]

@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
-import { hour, inWei, priceFor, provers, run, trial } from "../../src/laboratory/market/Experiments.ts"
+import { hour, inWei, priceFor, provers, run, varied } from "../../src/laboratory/market/Experiments.ts"
 import { type FeeSeries, feesFrom, startOf } from "../../src/laboratory/market/FeeSeries.ts"
 import { spikeWeeks } from "../../src/laboratory/market/FittedFees.ts"
 import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
@@ -29,7 +29,7 @@ const liveRows = (name: string, outcome: Outcome, mostLag = longestLag): Readonl
 }
 
 const constantRows = Effect.fnUntraced(function*(name: string, setting: Setting, baseFee: number): Rows {
-  const outcome = yield* run(trial(setting, { hours: 168, baseFee }))
+  const outcome = yield* run(varied(setting, { hours: 168, baseFee }))
   const id = `${name}, ${baseFee} gwei`
   const redundant = { id: `${id}: redundant proofs`, value: outcome.redundantProofs / 7, unit: "a day", atLeast: 1 }
   return [...liveRows(id, outcome), ...baseFee === 1 ? [redundant] : []]
@@ -38,7 +38,7 @@ const constantRows = Effect.fnUntraced(function*(name: string, setting: Setting,
 const spikeRows = Effect.fnUntraced(function*(name: string, setting: Setting, fees: FeeSeries): Rows {
   const rows: Array<Bar> = []
   for (const day of spikeWeeks) {
-    const outcome = yield* run(trial({ ...setting, baseFees: feesFrom(fees, startOf(day)) }, { hours: 168 }))
+    const outcome = yield* run(varied({ ...setting, baseFees: feesFrom(fees, startOf(day)) }, { hours: 168 }))
     const id = `${name}, week of ${day}`
     rows.push(...liveRows(id, outcome), { id: `${id}: lost races`, value: outcome.lostRaces, unit: "", atMost: 0 })
   }
@@ -46,7 +46,7 @@ const spikeRows = Effect.fnUntraced(function*(name: string, setting: Setting, fe
 })
 
 const idleRow = Effect.fnUntraced(function*(name: string, setting: Setting, baseFee: number): Effect.fn.Return<Bar> {
-  const { provers: [prover] } = yield* run(trial(setting, { hours: 24, baseFee, demand: { targets: 0 } }))
+  const { provers: [prover] } = yield* run(varied(setting, { hours: 24, baseFee, demand: { targets: 0 } }))
   const id = `${name}, idle at ${baseFee} gwei: profit`
   return { id, value: dollars(prover!.profitPerDay), unit: "$ a day", atLeast: 0 }
 })
@@ -56,7 +56,7 @@ const turnRows = Effect.fnUntraced(function*(name: string, setting: Setting): Ro
   const inTurns = (size: { readonly blocksPerUpdate?: number; readonly maxBlocks?: number }) => {
     const settling = { ...setting.scenario.provers[0].settling, ...size }
     const group = provers(setting, 3, { player: "turns-only", settling })
-    return run(trial(setting, { hours: 50, baseFee: 1, provers: [group] }))
+    return run(varied(setting, { hours: 50, baseFee: 1, provers: [group] }))
   }
   const [clears, keeps] = [yield* inTurns({}), yield* inTurns({ blocksPerUpdate: 32, maxBlocks: 32 })]
   const gain = 100 * (Number(keeps.provers[0]!.profitPerDay) / Number(clears.provers[0]!.profitPerDay) - 1)
@@ -103,7 +103,7 @@ const inMarch = (usual: Setting, fees: FeeSeries): Setting => ({
 const longestLagInSpike = 12
 
 export const spike: Part = Effect.fnUntraced(function*(usual, fees) {
-  const outcome = yield* run(trial(inMarch(usual, fees), { hours: 168 }))
+  const outcome = yield* run(varied(inMarch(usual, fees), { hours: 168 }))
   return liveRows("100 gwei, two providers", outcome, longestLagInSpike)
 })
 
@@ -112,6 +112,6 @@ export const oneProvider: Part = Effect.fnUntraced(function*(usual, fees) {
   const setting = inMarch(usual, fees)
   const limits = marketOf(setting).groups[0].settling
   const group = provers(setting, 3, { settling: { ...limits, grossDailyBudget: limits.dailyBudget } })
-  const outcome = yield* run(trial(setting, { hours: 168, provers: [group] }))
+  const outcome = yield* run(varied(setting, { hours: 168, provers: [group] }))
   return liveRows("100 gwei, one provider", outcome).map(withoutBar)
 })

@@ -5,7 +5,7 @@ import { Clock, Duration, Effect, Struct } from "effect"
 import { rulesOf } from "../../src/domain/contracts/MarketRules.ts"
 import { idleClock } from "../../src/domain/contracts/Turns.ts"
 import { timesTraffic } from "../../src/domain/source/Traffic.ts"
-import { hour, provers, trial } from "../../src/laboratory/market/Experiments.ts"
+import { hour, provers, varied } from "../../src/laboratory/market/Experiments.ts"
 import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import { runNodes } from "../../src/laboratory/market/NodeEngine.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
@@ -40,7 +40,7 @@ export const heldRun = Effect.fnUntraced(function*(
   const heldFrom = 3 * updateBlocks * blockTime
   const attacker = provers(setting, 2, { ...thrifty, name: "attacker", player, startsAt: Duration.minutes(2) })
   const hours = (heldFrom + signalIdle + 120) / hour
-  const market = marketOf(trial(thinned(setting), { hours, baseFee: 1, provers: [attacker, provers(setting, 1, thrifty)] }))
+  const market = marketOf(varied(thinned(setting), { hours, baseFee: 1, provers: [attacker, provers(setting, 1, thrifty)] }))
   const hold = Effect.flatMap(Clock.currentTimeMillis, (now) => now < 1_000 * heldFrom ? Effect.void : Effect.never)
   const { blocks } = yield* runNodes(market, undefined, (account) => (model) => {
     if (!market.groups[0].accounts.some(({ address }) => address === account)) return model

@@ -6,7 +6,7 @@ import { epochOf } from "../../src/domain/fees/FeeSignal.ts"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
 import { hour } from "../../src/laboratory/market/Experiments.ts"
 import type { Group, Market } from "../../src/laboratory/market/Market.ts"
-import type { Chain } from "../../src/laboratory/market/pure/Chain.ts"
+import type { Chain } from "../../src/laboratory/market/pure/PureChain.ts"
 import { Run } from "../../src/laboratory/market/PureEngine.ts"
 
 /** By then, L1 counts the flags of all its accounts. */

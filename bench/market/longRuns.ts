@@ -3,7 +3,7 @@
  */
 import { Duration, Effect } from "effect"
 import type { Outcome } from "../../src/laboratory/market/Books.ts"
-import { hour, provers, run, trial } from "../../src/laboratory/market/Experiments.ts"
+import { hour, provers, run, varied } from "../../src/laboratory/market/Experiments.ts"
 import { type Market, marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../src/laboratory/market/NodeEngine.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
@@ -32,7 +32,7 @@ const latencyRow = (id: string, { longestWait }: Outcome, target: number): Bar =
 const withCrowd = (setting: Setting): Setting => {
   const gone = provers(setting, 50, { ...dead(setting, 50), stopsAt: Duration.hours(1) })
   const present = provers(setting, 3, { ...thrifty, workers: 2 * setting.scenario.provers[0].workers! })
-  return trial(setting, { hours: 24, baseFee: 1, provers: [present, gone], shocks: [{ at: "0 seconds", demand: 2 }] })
+  return varied(setting, { hours: 24, baseFee: 1, provers: [present, gone], shocks: [{ at: "0 seconds", demand: 2 }] })
 }
 
 const selfishRows = Effect.fnUntraced(function*(name: string, setting: Setting): Effect.fn.Return<ReadonlyArray<Bar>> {
@@ -85,7 +85,7 @@ export const slowBatchesAmongNodes: Part = Effect.fnUntraced(function*(usual) {
   const setting = configured(usual, true, sampleSpeed, quiet)
   const fast = { speed: 4, costPerHour: 4 * usual.scenario.provers[0].costPerHour }
   const rival = provers(setting, 1, { ...thrifty, ...fast, name: "rival", player: "ignores-bound" })
-  const market = marketOf(trial(setting, { hours: hoursOfNodes, baseFee: 1, provers: [rival, provers(setting, 2, thrifty)] }))
+  const market = marketOf(varied(setting, { hours: hoursOfNodes, baseFee: 1, provers: [rival, provers(setting, 2, thrifty)] }))
   const fair = Number((yield* nodeEngine(market)).provers[0]!.profitPerDay)
   const rows: Array<Bar> = []
   for (const fromHour of [0, 1]) {

@@ -5,8 +5,8 @@ import { Effect } from "effect"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
 import { usualMarket } from "../../src/domain/fees/Liveness.ts"
-import { outlookOf, updateCostOf } from "../../src/domain/planning/Outlook.ts"
-import { provers, run, trial } from "../../src/laboratory/market/Experiments.ts"
+import { outlookOf, updateCostOf } from "../../src/domain/planning/pay/Outlook.ts"
+import { provers, run, varied } from "../../src/laboratory/market/Experiments.ts"
 import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
 import type { Part } from "./Part.ts"
@@ -28,7 +28,7 @@ export const printedAndEarned = Effect.fnUntraced(function*(
 ): Effect.fn.Return<{ readonly printed: number; readonly earned: number }> {
   const system = merges ? builtInSystems.ultrahonk : builtInSystems.groth16
   const terms = ledRuns ? withRules(usual.terms, { ledRuns }) : usual.terms
-  const setting = trial({ ...usual, system, terms }, { hours, baseFee, provers: [provers(usual, count)], demand: { targets } })
+  const setting = varied({ ...usual, system, terms }, { hours, baseFee, provers: [provers(usual, count)], demand: { targets } })
   const { baseFee: feeAt, blockTime, demand, groups: [group], mergeTime, provingTime, rollup } = marketOf(setting)
   const { parameters, price: { floor } } = rollup
   const gas = demand(0, floor)

@@ -2,11 +2,11 @@
  * Whether the price follows a cost, and whether provers can drive it up.
  */
 import { Effect } from "effect"
-import { costShock, deviation, run, trial, type Trial } from "../../src/laboratory/market/Experiments.ts"
+import { costShock, deviation, run, varied, type Variation } from "../../src/laboratory/market/Experiments.ts"
 import type { Bar } from "../Report.ts"
 import type { Part } from "./Part.ts"
 
-const calm: Trial = { hours: 24, baseFee: 0.1, demand: { targets: 0.8 } }
+const calm: Variation = { hours: 24, baseFee: 0.1, demand: { targets: 0.8 } }
 
 export const price: Part = Effect.fnUntraced(function*(setting) {
   const rows: Array<Bar> = []
@@ -23,7 +23,7 @@ export const price: Part = Effect.fnUntraced(function*(setting) {
       { id: `cost x5, demand ${targets}: mean afterwards`, value: later, unit: "x needed", atLeast: 0.9 }
     )
   }
-  const outage = yield* run(trial(setting, {
+  const outage = yield* run(varied(setting, {
     hours: 12,
     baseFee: 0.1,
     demand: { elasticity: 0 },

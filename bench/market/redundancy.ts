@@ -7,7 +7,7 @@ import { ProtocolParameters } from "../../src/domain/contracts/ProtocolParameter
 import { RewardShares } from "../../src/domain/contracts/Rewards.ts"
 import { usualMarket } from "../../src/domain/fees/Liveness.ts"
 import { proversOf } from "../../src/laboratory/market/Answer.ts"
-import { inWei, provers, trial } from "../../src/laboratory/market/Experiments.ts"
+import { inWei, provers, varied } from "../../src/laboratory/market/Experiments.ts"
 import { marketOf, type Setting } from "../../src/laboratory/market/Market.ts"
 import { pureEngine } from "../../src/laboratory/market/PureEngine.ts"
 import { forecastRollup } from "../../src/rollup/forecast/Forecast.ts"
@@ -32,7 +32,7 @@ export const redundantShares = Effect.fnUntraced(function*(
   baseFee: number,
   knowsCost: boolean = false
 ): Effect.fn.Return<Shares> {
-  const market = marketOf(trial(setting, { hours: 72, baseFee, provers: setting.scenario.provers }))
+  const market = marketOf(varied(setting, { hours: 72, baseFee, provers: setting.scenario.provers }))
   const { terms, workload } = market
   const plan = { terms, workload, account: {}, hasSource: true, gasPrice: usualMarket(inWei(baseFee)), mindsGas: true }
   const { redundantShare } = forecastRollup({ ...plan, ...knowsCost && { provers: proversOf(market) } })

@@ -3,7 +3,7 @@
  */
 import { Duration, Effect } from "effect"
 import { builtInSystems } from "../../src/domain/BuiltInSystems.ts"
-import { deviation, deviations, provers, run, trial, withRelay } from "../../src/laboratory/market/Experiments.ts"
+import { deviation, deviations, provers, run, varied, withRelay } from "../../src/laboratory/market/Experiments.ts"
 import type { Setting } from "../../src/laboratory/market/Market.ts"
 import type { PlayerName } from "../../src/laboratory/market/Players.ts"
 import { withRules } from "../../src/laboratory/market/Variants.ts"
@@ -23,7 +23,7 @@ export const players: ReadonlyArray<PlayerName> = [
 /** Minutes until the honest provers prove again, after a player has stopped. */
 const comeback = Effect.fnUntraced(function*(setting: Setting, player: PlayerName): Effect.fn.Return<number> {
   const playing = provers(setting, 1, { player, stopsAt: Duration.hours(6) })
-  const outcome = yield* run(trial(setting, { hours: 8, baseFee: 0.1, provers: [playing, provers(setting, 2)] }))
+  const outcome = yield* run(varied(setting, { hours: 8, baseFee: 0.1, provers: [playing, provers(setting, 2)] }))
   return (outcome.provesAgainAfter ?? Number.POSITIVE_INFINITY) / 60
 })
 

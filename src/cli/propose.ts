@@ -13,7 +13,7 @@ import { type AnyDecision, type AnyProposal, encodeProposal, refuse } from "../r
 import { draftHandOver, draftRoleChange, draftSuccessor, draftUpgrade, draftWindDown } from "../rollup/decisions/Propose.ts"
 import { reviewProposal } from "../rollup/decisions/Review.ts"
 import { type FileStep, type L1Step, openConfig, type RollupFiles } from "../rollup/decisions/RollupFiles.ts"
-import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/Progress.ts"
+import { proposalOf, readRegistry, type Registry } from "../rollup/decisions/DecisionProgress.ts"
 import { safeFileOf } from "../rollup/decisions/SafeFile.ts"
 import { keepCopy } from "../rollup/decisions/ReplacedFiles.ts"
 import { draftSwitchOff, objectionsTo } from "../rollup/decisions/SwitchOff.ts"

@@ -7,7 +7,7 @@ import { type AccountPage, accountPages } from "../chains/l1/books/AccountPages.
 import { Gaps } from "../chains/l1/books/Gaps.ts"
 import { accountsOf, owedAt, type Owner } from "../chains/l1/books/Holdings.ts"
 import { countLacking, readPayments } from "../chains/l1/books/Receipts.ts"
-import type { Credited } from "../chains/l1/Events.ts"
+import type { Credited } from "../chains/l1/logs/Events.ts"
 import type { History } from "../chains/l1/logs/Commands.ts"
 import { ether } from "../domain/Ether.ts"
 import { owedLines } from "../domain/settling/Claiming.ts"

@@ -3,12 +3,12 @@
  * and `docs/reference/conditions.md` take code, severity, wording and cure from here.
  */
 import { type Duration, Record, Runtime, Schema } from "effect"
-import { chainConditions } from "./conditions/Chain.ts"
+import { chainConditions } from "./conditions/ChainConditions.ts"
 import { canBeOutage } from "./conditions/Dependencies.ts"
 import { Flags, type Kind, type Severity } from "./conditions/Kind.ts"
 import { postingConditions } from "./conditions/Posting.ts"
-import { sendingConditions } from "./conditions/Sending.ts"
-import { setupConditions } from "./conditions/Setup.ts"
+import { sendingConditions } from "./conditions/AccountConditions.ts"
+import { setupConditions } from "./conditions/SetupConditions.ts"
 import { validatingConditions } from "./conditions/Validating.ts"
 import { watchingConditions } from "./conditions/Watching.ts"
 import { workConditions } from "./conditions/Work.ts"

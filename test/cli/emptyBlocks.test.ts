@@ -1,7 +1,7 @@
 import { expect, it } from "vitest"
 import { explainEmptyBlocks } from "../../src/cli/price/emptyBlocks.ts"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
-import { outlookOf } from "../../src/domain/planning/Outlook.ts"
+import { outlookOf } from "../../src/domain/planning/pay/Outlook.ts"
 
 const textFor = (used, minPot) => {
   const headers = used.map((proverGasUsed, i) => ({ number: 5 + i, proverGasUsed, proverPrice: 20_000_000_000n }))

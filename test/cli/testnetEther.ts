@@ -5,7 +5,7 @@ import { Effect, Schema } from "effect"
 import { parseEther } from "viem"
 import { forkGas } from "../../src/domain/fees/ForkGas.ts"
 import { marketOf } from "../../src/laboratory/market/Market.ts"
-import { Scenario } from "../../src/laboratory/market/Scenario.ts"
+import { Scenario } from "../../src/laboratory/market/ScenarioFile.ts"
 import { readStudy } from "../../src/laboratory/market/Study.ts"
 import { governor, quietTeam, run, sepolia, startL1 } from "./testnet.ts"
 

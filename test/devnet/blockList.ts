@@ -2,7 +2,7 @@
  * L1 as a list of blocks with events, for what follows it: blocks can be replaced, and questions go unanswered.
  */
 import { Effect, Layer, Option, Result } from "effect"
-import type { L1Event } from "../../src/chains/l1/Events.ts"
+import type { L1Event } from "../../src/chains/l1/logs/Events.ts"
 import { L1, type L1Block, L1Unavailable } from "../../src/chains/l1/L1.ts"
 import { Alarms } from "../../src/platform/telemetry/Alarms.ts"
 import { CertificateCheck, RollupView } from "../../src/chains/l1/RollupView.ts"

@@ -9,7 +9,7 @@ import { spanText } from "../../src/domain/SpanText.ts"
 import { etherOf, feeOf, timeOf } from "../../src/laboratory/market/Wording.ts"
 import { decodeConfiguration } from "../../src/platform/config/ConfigurationFile.ts"
 import { count } from "../../src/rollup/config/SizingReview.ts"
-import { short, whole } from "../../src/platform/monitor/browser/Format.ts"
+import { short, whole } from "../../src/platform/monitor/browser/Readable.ts"
 
 const read = (schema, flag: string, text: string) => Effect.runSync(decodeConfiguration(schema, flag)(text))
 

@@ -1,10 +1,10 @@
 /** Settings for tests that build a node without a configuration. */
 import { Effect, Layer } from "effect"
 import { defaultParameters } from "../../src/domain/contracts/ProtocolParameters.ts"
-import { defaultHintRules } from "../../src/domain/planning/Hint.ts"
+import { defaultHintRules } from "../../src/domain/planning/peers/Hint.ts"
 import { defaultStrategy } from "../../src/domain/planning/Strategy.ts"
 import { usualClaim, usualClaimGasShare } from "../../src/domain/settling/Claiming.ts"
-import { AuditorOptions } from "../../src/prover/roles/auditor/Claims.ts"
+import { AuditorOptions } from "../../src/prover/roles/auditor/RewardClaims.ts"
 import { PlannerOptions } from "../../src/prover/roles/planner/PlannerOptions.ts"
 import { IsPaused } from "../../src/prover/roles/settler/OfficeWatch.ts"
 import { ProverPrice } from "../../src/domain/Amount.ts"

@@ -1,14 +1,14 @@
 /**
  * Reads the blocks that agree with L1's checkpoints, and leaves a server whose blocks do not.
  *
- * A server that is forked or stuck breaks no connection, so `Follower.ts` alone would stay with that server for ever.
+ * A server that is forked or stuck breaks no connection, so `LedgerFollower.ts` alone would stay with that server for ever.
  */
 import { Effect, FiberHandle, Latch, type Scope, Semaphore, Stream } from "effect"
 import type { BlockNumber } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import { type CertifiedBlock, type ChainChange, CheckedChain, type Mismatch } from "../../domain/planning/CheckedChain.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
-import { followBlocks } from "./Follower.ts"
+import { followBlocks } from "./LedgerFollower.ts"
 import { type Ledger, LedgerSource } from "./LedgerSource.ts"
 import { ledgerUnit } from "../../platform/telemetry/Speaker.ts"
 

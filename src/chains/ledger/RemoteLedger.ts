@@ -3,7 +3,7 @@
  * decoded, and its length and time are limited.
  *
  * A stream fails when its connection breaks. The blocks that were replaced meanwhile (CP-4) are found by reading again from a block that
- * cannot be replaced, as `Follower.ts` does.
+ * cannot be replaced, as `LedgerFollower.ts` does.
  */
 import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
 import * as NodeStream from "@effect/platform-node/NodeStream"
@@ -21,7 +21,7 @@ import { Parts } from "../../domain/WitnessParts.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../platform/errors/InnermostReason.ts"
 import { quoteRefusal } from "../../platform/errors/QuotedRefusal.ts"
-import { unlessStalled } from "../../platform/time/Stall.ts"
+import { unlessStalled } from "../../platform/time/ProgressLimit.ts"
 import { urlsOf } from "../l1/Providers.ts"
 import { failover } from "./Failover.ts"
 import { type Ledger, LedgerSource, LedgerUnavailable } from "./LedgerSource.ts"

@@ -1,7 +1,7 @@
 /**
  * Adds up a prover's credits for each day or each transaction.
  */
-import type { Credited, L1Event } from "../../chains/l1/Events.ts"
+import type { Credited, L1Event } from "../../chains/l1/logs/Events.ts"
 import { type CreditKind, creditKinds } from "../../domain/contracts/Rewards.ts"
 import { dateOf, dayOf } from "../../domain/Days.ts"
 import { ether } from "../../domain/Ether.ts"

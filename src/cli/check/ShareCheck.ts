@@ -3,7 +3,7 @@
  */
 import { Effect, type FileSystem, Option } from "effect"
 import { unitFor } from "../../domain/BatchWords.ts"
-import { explainShare, explainSlowness } from "../../domain/planning/WorkShare.ts"
+import { explainShare, explainSlowness } from "../../domain/planning/sharing/WorkShare.ts"
 import { connectApi } from "../../prover/api/ApiClient.ts"
 import type { NodeState } from "../../prover/api/NodeState.ts"
 import { answerWithin } from "../../prover/checks/Check.ts"

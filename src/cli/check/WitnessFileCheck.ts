@@ -7,7 +7,7 @@ import type { LedgerSource, LedgerUnavailable } from "../../chains/ledger/Ledger
 import type { BlockNumber } from "../../domain/Amount.ts"
 import type { WitnessFileRef } from "../../domain/BlockWitness.ts"
 import { explainCondition } from "../../domain/Condition.ts"
-import { endBeyond } from "../../prover/witnesses/Download.ts"
+import { endBeyond } from "../../prover/witnesses/WitnessDownload.ts"
 
 /** Says what is wrong with a block's file. Undefined if nothing is, or if the block has no file. */
 export const faultOfFile = Effect.fnUntraced(function*(

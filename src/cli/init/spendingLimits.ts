@@ -3,7 +3,7 @@
  */
 import { Struct } from "effect"
 import type { JoinFile } from "../../chains/JoinFile.ts"
-import { confirmsEarnings } from "../../chains/l1/EarningsSources.ts"
+import { confirmsEarnings } from "../../chains/l1/providers/EarningsSources.ts"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
 import { ether, exactAmount, exactEther, gwei, inUnit, shortAmount } from "../../domain/Ether.ts"

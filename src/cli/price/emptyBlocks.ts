@@ -3,8 +3,8 @@
  */
 import { ProverGas, Wei } from "../../domain/Amount.ts"
 import { shortAmount } from "../../domain/Ether.ts"
-import type { Outlook, OutlookOptions } from "../../domain/planning/Outlook.ts"
-import { leafPay } from "../../domain/planning/ReservationPrice.ts"
+import type { Outlook, OutlookOptions } from "../../domain/planning/pay/Outlook.ts"
+import { leafPay } from "../../domain/planning/pay/ReservationPrice.ts"
 import { blockUnit, type Unit } from "../../domain/BatchWords.ts"
 
 /** Without traffic, an outlook is for full blocks. These lines say so, and what an empty block pays. */

@@ -20,7 +20,7 @@ import { plainText } from "../../platform/errors/PlainText.ts"
 import { withPlainConsole } from "../../platform/process/PlainOutput.ts"
 import { withoutTypedSecrets } from "./typedSecrets.ts"
 import { OnSecretRead } from "../../platform/config/OnSecretRead.ts"
-import { NamedWaits } from "../../platform/telemetry/Waiting.ts"
+import { NamedWaits } from "../../platform/telemetry/NamedWaits.ts"
 
 /** The exit code of the process. Help and a wrong command line end the command with the same kind of error. */
 export const exitCode = (exit: Exit.Exit<unknown, unknown>): number => {

@@ -4,7 +4,7 @@
 import type { Unit } from "../../domain/BatchWords.ts"
 import { countOf } from "../../domain/CountText.ts"
 import type { Address } from "../../domain/Hash.ts"
-import type { TooSlow } from "../../domain/planning/LeaderPace.ts"
+import type { TooSlow } from "../../domain/planning/sharing/LeaderPace.ts"
 import type { Leading } from "../../domain/settling/Leading.ts"
 import { secondsText } from "../../domain/SpanText.ts"
 import { dim, section, yellow } from "../../platform/monitor/Terminal.ts"

@@ -3,9 +3,9 @@
  */
 import { Console, Duration, Effect, Record, Struct } from "effect"
 import { Flag } from "effect/cli"
-import { Scenario } from "../../laboratory/market/Scenario.ts"
+import { Scenario } from "../../laboratory/market/ScenarioFile.ts"
 import { type Study, withPathsOf } from "../../laboratory/market/Study.ts"
-import { readRows } from "../../laboratory/market/Summary.ts"
+import { readRows } from "../../laboratory/market/AnswerText.ts"
 import { complete, objectWith, valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, decodeConfiguration, readConfigurationFile } from "../../platform/config/ConfigurationFile.ts"
 import { plainText } from "../../platform/errors/PlainText.ts"

@@ -3,7 +3,7 @@
  */
 import type { Answer, CaseAnswer } from "../../laboratory/market/Answer.ts"
 import { type Figure, rowsOf } from "../../laboratory/market/Chart.ts"
-import * as Summary from "../../laboratory/market/Summary.ts"
+import * as Summary from "../../laboratory/market/AnswerText.ts"
 import { table } from "./output.ts"
 
 const section = (title: string, lines: ReadonlyArray<string>): ReadonlyArray<string> => {

@@ -12,7 +12,7 @@ import {
   roleFigures,
   settlingFigures,
   wayOf
-} from "../../rollup/watch/Figures.ts"
+} from "../../rollup/watch/SummaryText.ts"
 import type { Status, Summary } from "../../rollup/watch/Status.ts"
 import { moment, table } from "./output.ts"
 import { withPlainTexts } from "../../platform/errors/PlainText.ts"

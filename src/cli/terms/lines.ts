@@ -10,7 +10,7 @@ import type { TermChange } from "../../domain/source/Terms.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { changedBy, costOf, type Plan, type RollupForecast } from "../../rollup/forecast/Forecast.ts"
 import { batchTimeOf } from "../../rollup/terms/NextChange.ts"
-import type { Survey } from "../../rollup/terms/Survey.ts"
+import type { Survey } from "../../rollup/terms/TermsSurvey.ts"
 import { table } from "../support/output.ts"
 import { batchUnit, countText } from "../../domain/BatchWords.ts"
 

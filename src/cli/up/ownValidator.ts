@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import { existsSync } from "node:fs"
 import { fetchNearby } from "../../platform/net/OwnMachine.ts"
-import { NamedWaits, waitingFor } from "../../platform/telemetry/Waiting.ts"
+import { NamedWaits, waitingFor } from "../../platform/telemetry/NamedWaits.ts"
 import type { DeployedRollup } from "../../rollup/config/DeployedRollup.ts"
 import { readValidatorKey } from "../../rollup/ValidatorKeyFile.ts"
 import { listenerFor, withPort } from "./listeners.ts"

@@ -3,7 +3,7 @@
  */
 import { Clock, Context, Effect, Option, Stream } from "effect"
 import { readEvents } from "../../chains/l1/logs/Pages.ts"
-import type { L1Event } from "../../chains/l1/Events.ts"
+import type { L1Event } from "../../chains/l1/logs/Events.ts"
 import { L1, type L1Unavailable } from "../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { LedgerSource, type LedgerUnavailable } from "../../chains/ledger/LedgerSource.ts"

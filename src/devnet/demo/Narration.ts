@@ -1,7 +1,7 @@
 /**
  * Tells a devnet's news in sentences. Every node sees each event, so the devnet tells it in their place, and only once.
  */
-import type { L1Event } from "../../chains/l1/Events.ts"
+import type { L1Event } from "../../chains/l1/logs/Events.ts"
 import { signalOne } from "../../domain/Block.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import type { SettledUpdate } from "../Report.ts"

@@ -1,7 +1,7 @@
 /**
  * What a visitor is shown of a devnet, as the sum of its news. Pure.
  */
-import type { L1Event } from "../../chains/l1/Events.ts"
+import type { L1Event } from "../../chains/l1/logs/Events.ts"
 import type { Turn } from "../../domain/settling/Turn.ts"
 import { devnetName } from "../../domain/DevnetNames.ts"
 import type { Address, ProofId } from "../../domain/Hash.ts"

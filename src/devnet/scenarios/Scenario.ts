@@ -10,7 +10,7 @@ import { defaultParameters, ProtocolParameters, scaleTime } from "../../domain/c
 import { splitPot, submissionCover } from "../../domain/contracts/Rewards.ts"
 import type { PriceRule } from "../../domain/fees/ProverPrice.ts"
 import type { DeploymentFailed } from "../../chains/l1/contracts/DeploymentFailed.ts"
-import type { Credited, L1Event, StateUpdated } from "../../chains/l1/Events.ts"
+import type { Credited, L1Event, StateUpdated } from "../../chains/l1/logs/Events.ts"
 import { followL1 } from "../../chains/l1/view/Follower.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import { DevnetLedgerConfig } from "../ledger/DevnetLedgerConfig.ts"

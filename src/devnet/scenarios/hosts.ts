@@ -3,7 +3,7 @@
  */
 import { Context, Duration, Effect, Stream } from "effect"
 import { createPublicClient, getAddress, http } from "viem"
-import type { Credited, L1Event } from "../../chains/l1/Events.ts"
+import type { Credited, L1Event } from "../../chains/l1/logs/Events.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { type Attempt, type AttemptOutcome, type Job, type JobId, type JobState, JobState as States } from "../../prover/jobs/Jobs.ts"
 import { explainDifference } from "../../domain/contracts/Audit.ts"

@@ -3,7 +3,7 @@
  */
 import { Context, Duration, Effect, Fiber, Schedule } from "effect"
 import { createTestClient, http } from "viem"
-import type { CheckpointRegistered, L1Event, StateUpdated } from "../../chains/l1/Events.ts"
+import type { CheckpointRegistered, L1Event, StateUpdated } from "../../chains/l1/logs/Events.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import { CheckpointWatcher } from "../../prover/roles/watcher/CheckpointWatcher.ts"
 import { defaultPolicy, type DevnetConfig } from "../DevnetConfig.ts"

@@ -15,7 +15,7 @@ import { l1Accounts } from "../Chain.ts"
 import { defaultPolicy, type DevnetConfig, l1ChainId } from "../DevnetConfig.ts"
 import { onL1Step } from "../../chains/l1/account/AccountSteps.ts"
 import { commandClient } from "../../chains/l1/L1Client.ts"
-import { installSuccessor } from "../../rollup/decisions/Sending.ts"
+import { installSuccessor } from "../../rollup/decisions/DecisionTransactions.ts"
 import { decideUnanimously, switchOffGroth16 } from "./decisions.ts"
 import { eventually, isA, mustHold, paced, type Scenario, scenarioParameters } from "./Scenario.ts"
 

@@ -3,7 +3,7 @@
  * Each action returns when its effect can be seen.
  */
 import { Context, type Duration, Effect, Latch, SubscriptionRef } from "effect"
-import type { L1Event, StateUpdated } from "../../chains/l1/Events.ts"
+import type { L1Event, StateUpdated } from "../../chains/l1/logs/Events.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { moveClock } from "../Chain.ts"
 import { liveState, type OperatorPicture, type Picture } from "../demo/Picture.ts"

@@ -2,7 +2,7 @@
  * Reads from L1's events whether an act has had its outcome, and says what L1 did and whom it paid. Pure.
  */
 import { Result } from "effect"
-import type { Credited, L1Event, StateUpdated } from "../../chains/l1/Events.ts"
+import type { Credited, L1Event, StateUpdated } from "../../chains/l1/logs/Events.ts"
 import { signalOne } from "../../domain/Block.ts"
 import { shortAmount } from "../../domain/Ether.ts"
 import type { Address, TransactionHash } from "../../domain/Hash.ts"

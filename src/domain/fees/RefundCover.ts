@@ -1,7 +1,7 @@
 /**
  * Decides whether a deployed refund still covers an update (RW-11).
  *
- * A submitter can waste gas to get the refund raised. So receipts only start a trial, and the trial decides. A new fork
+ * A submitter can waste gas to get the refund raised. So receipts only start a simulation, and the simulation decides. A new fork
  * starts one, too, because provers may stop sending updates that the fund does not cover.
  */
 import { Effect } from "effect"
@@ -43,17 +43,17 @@ export interface RefundFacts {
 }
 
 /** Measures updates on L1. Undefined if the provider cannot do that. */
-export type Trial = (facts: RefundFacts, verifier: Verifier) => Effect.Effect<UpdateGas | undefined>
+export type GasSimulation = (facts: RefundFacts, verifier: Verifier) => Effect.Effect<UpdateGas | undefined>
 
 export const isShort = ({ gas, refund }: Cover): boolean => refund < gas
 
-/** For any other verifier, trial and table give only the gas of lignum's contracts. */
+/** For any other verifier, simulation and table give only the gas of lignum's contracts. */
 export const isKnown = ({ system, verifierGas }: Verifier): boolean => isMeasured(system.id) || verifierGas !== undefined
 
 /** One update may have paid for a new prover's storage. So all recent ones must fall short. */
 export const areReceiptsShort = ({ receipts }: RefundFacts): boolean => receipts.length >= samplesWanted && receipts.every(isShort)
 
-/** The costliest full update, by a trial's gas or else by the fork's table. */
+/** The costliest full update, by a simulation's gas or else by the fork's table. */
 export const fullUpdate = (facts: RefundFacts, { id, system, verifierGas }: Verifier, measured?: UpdateGas): Gap => {
   const { checkpointInterval, fork, revision = presentRevision, rules } = facts
   const blocks = Math.min(rules.updateBlocks, system.maxBlocks)
@@ -71,12 +71,12 @@ export interface FoundGap extends Gap {
 }
 
 /**
- * @param before the gap that the last check of the same contracts found. Only evidence ends it: a trial may time out,
+ * @param before the gap that the last check of the same contracts found. Only evidence ends it: a simulation may time out,
  * and receipts run out when provers stop
  */
 export const findGap = Effect.fnUntraced(function*(
   facts: RefundFacts,
-  trial: Trial,
+  simulation: GasSimulation,
   before?: FoundGap
 ): Effect.fn.Return<FoundGap | undefined> {
   for (const stated of facts.verifiers) {
@@ -85,12 +85,12 @@ export const findGap = Effect.fnUntraced(function*(
     const verifier = open === undefined || isKnown(stated) ? stated : open.verifier
     const receipt = areReceiptsShort(facts) ? facts.receipts.findLast((each) => each.verifier === verifier.id) : undefined
     if (open === undefined && receipt === undefined && !isShort(fullUpdate(facts, verifier))) continue
-    const measured = yield* trial(facts, verifier)
+    const measured = yield* simulation(facts, verifier)
     if (measured === undefined && open?.evidence === "trial") return open
     const gap = fullUpdate(facts, verifier, measured)
     if (isShort(gap)) return { ...gap, verifier }
     if (isKnown(verifier)) continue
-    // No trial can refute these receipts, so the gap is reported as unconfirmed.
+    // No simulation can refute these receipts, so the gap is reported as unconfirmed.
     if (receipt !== undefined) return { ...receipt, evidence: "receipts", verifier }
     if (open?.evidence === "receipts" && facts.receipts.every(isShort)) return open
   }

@@ -4,7 +4,7 @@
  * reason to wait.
  */
 import { Result } from "effect"
-import type { Hold } from "./Activity.ts"
+import type { Hold } from "./OutboxActivity.ts"
 import type { Cost } from "./Budget.ts"
 import {
   type Fees,

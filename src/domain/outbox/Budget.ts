@@ -5,7 +5,7 @@
  * of the next one, are all that the account can lose.
  */
 import { Schema } from "effect"
-import type { Hold } from "./Activity.ts"
+import type { Hold } from "./OutboxActivity.ts"
 import type { GasMarket } from "./GasPolicy.ts"
 import { OutgoingKind } from "./Outgoing.ts"
 import { pauseEnd } from "./Reverts.ts"

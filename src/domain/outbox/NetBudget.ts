@@ -2,7 +2,7 @@
  * Offsets a node's gas by its confirmed earnings, within a limit for all gas (ND-3). Pure. Amounts are in wei, and
  * times in milliseconds since 1970.
  */
-import type { Hold, Unconfirmed } from "./Activity.ts"
+import type { Hold, Unconfirmed } from "./OutboxActivity.ts"
 import { type Cost, day, overBudget } from "./Budget.ts"
 
 /** Credits that are final, and that two providers state. `at` is no later than their L1 block. */

@@ -2,7 +2,7 @@
  * What keeps a role from something that it wants to do on L1, as its status shows it.
  */
 import { Schema } from "effect"
-import { explainHold, Hold } from "./Activity.ts"
+import { explainHold, Hold } from "./OutboxActivity.ts"
 
 export const Obstacle = Schema.TaggedUnion({
   /** Its transaction is not signed now. */

@@ -12,7 +12,7 @@
 import type { Piece } from "../forest/Forest.ts"
 import type { Address } from "../Hash.ts"
 import { type Atom, atomKey } from "./Atom.ts"
-import type { Claim } from "./Claims.ts"
+import type { Claim } from "./peers/Claims.ts"
 import type { Decision, PlanningSituation, Strategy } from "./Strategy.ts"
 
 /** A proof that is still needed, and that the node's budgets, prices and quarantine allow. */

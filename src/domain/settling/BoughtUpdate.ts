@@ -2,7 +2,7 @@
  * Fits an update into the budget of a node that buys its merges and its proof for L1 (OC-8).
  */
 import type { Range } from "../planning/Atom.ts"
-import { besideAssembly, leastAssembly, type Prices } from "../planning/Buying.ts"
+import { besideAssembly, leastAssembly, type Prices } from "../planning/pay/Buying.ts"
 import { blocksIn, cutPlan } from "./UpdateChoice.ts"
 import type { UpdatePlan, UpdatePolicy } from "./UpdatePlan.ts"
 

@@ -6,7 +6,7 @@ import { Booking, bookingBy, endOfRun } from "../contracts/Bookings.ts"
 import { leadersOf, type Rota } from "../contracts/Lead.ts"
 import type { MarketRules } from "../contracts/MarketRules.ts"
 import type { Address } from "../Hash.ts"
-import { TooSlow } from "../planning/LeaderPace.ts"
+import { TooSlow } from "../planning/sharing/LeaderPace.ts"
 import { type BookingFacts, Miss, restsUntil, unrepairedMiss } from "./Booking.ts"
 
 /** Times are L1's, in milliseconds since 1970. */

@@ -10,7 +10,7 @@
  */
 import { Result } from "effect"
 import type { CallGas } from "../fees/CallGas.ts"
-import type { Hold } from "../outbox/Activity.ts"
+import type { Hold } from "../outbox/OutboxActivity.ts"
 import type { Bid } from "../outbox/Bid.ts"
 import { isLossLimit } from "../outbox/GasPolicy.ts"
 import type { Weight } from "../outbox/NextStep.ts"

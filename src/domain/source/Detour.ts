@@ -7,7 +7,7 @@
  */
 import type { CheckpointId } from "../Hash.ts"
 import { quorumOf, type ValidatorKey } from "../QuorumCertificate.ts"
-import { type Offer, offeredNumbers, type Pace } from "./Offer.ts"
+import { type Offer, offeredNumbers, type Pace } from "./OfferedCheckpoints.ts"
 
 /** The numbers that some validator has taken, and for which too few working validators are left. */
 export const blockedNumbers = (

@@ -16,10 +16,10 @@
  */
 import type { Checkpoint } from "../Checkpoint.ts"
 import { type Anchor, type Batch, type BatchRules, offerBlock, type OpenBatch } from "./Batch.ts"
-import type { Pace } from "./Offer.ts"
+import type { Pace } from "./OfferedCheckpoints.ts"
 import type { RestartPlan } from "./Restart.ts"
 import type { SourceBlock } from "./SourceChain.ts"
-import { restartedAt, type Standing } from "./Standing.ts"
+import { restartedAt, type SyncStatus } from "./SyncStatus.ts"
 import { isSameSchedule } from "./Surcharge.ts"
 import type { TermChanges } from "./Terms.ts"
 
@@ -82,7 +82,7 @@ interface NodeNotes {
 
 /** What the store and L1 say. */
 export interface LedgerFacts {
-  readonly standing: Standing
+  readonly syncStatus: SyncStatus
   /** The numbers of L1's newest checkpoint and of its settled batch. After a revert, the second may be higher. */
   readonly head: number
   readonly tip: number
@@ -161,7 +161,7 @@ export const droppedIn = ({ agreement }: Making): number | undefined => {
   return agreement._tag === "Disputed" ? agreement.dropped : undefined
 }
 
-export const isAtNewest = ({ work }: Making, { newest }: Standing): boolean => {
+export const isAtNewest = ({ work }: Making, { newest }: SyncStatus): boolean => {
   return work._tag !== "Restarting" && work.parent.header.hash === newest.header.hash
 }
 
@@ -175,8 +175,8 @@ const firstOpenWork = ({ fixed, restart }: LedgerFacts): Work =>
     : { _tag: "Filling", parent: fixed, open: undefined }
 
 /** After a revert, no checkpoint may be left to show that L1 has settled another batch than the stored one. */
-export const contradictsTip = ({ hasOtherTip, standing, tip }: LedgerFacts): boolean =>
-  hasOtherTip && tip > standing.confirmed.header.number && tip >= restartedAt(standing)
+export const contradictsTip = ({ hasOtherTip, syncStatus, tip }: LedgerFacts): boolean =>
+  hasOtherTip && tip > syncStatus.confirmed.header.number && tip >= restartedAt(syncStatus)
 
 const withNode = (state: Making, notes: Partial<NodeNotes>): Making => ({ ...state, node: { ...state.node, ...notes } })
 
@@ -200,13 +200,13 @@ const computeAgain = (state: Making, facts: Facts): Decision => {
 }
 
 /** A checkpoint may be a cut if the node's blocks give another batch with its number, or leave that batch open. */
-const possibleCut = ({ noCut, node, work }: Making, { now, standing, unmatched }: Facts): Step | undefined => {
+const possibleCut = ({ noCut, node, work }: Making, { now, syncStatus, unmatched }: Facts): Step | undefined => {
   if (unmatched === undefined || work._tag === "Restarting") return undefined
   if (unmatched.id === noCut?.id && now < noCut.at + times.cut) return undefined
   const isLeftOpen = work._tag === "Filling" && (work.open?.last.height ?? -1) >= node.finalHeight &&
     unmatched.number === parentNumber(work) + 1
-  const isOther = unmatched.number === standing.contradicted
-  return isOther || (isLeftOpen && unmatched.number > standing.newest.header.number)
+  const isOther = unmatched.number === syncStatus.contradicted
+  return isOther || (isLeftOpen && unmatched.number > syncStatus.newest.header.number)
     ? { _tag: "FollowCut", checkpoint: unmatched }
     : undefined
 }
@@ -214,8 +214,8 @@ const possibleCut = ({ noCut, node, work }: Making, { now, standing, unmatched }
 /** What L1, the terms and the operator demand before any further block. */
 const obstacle = (state: Making, facts: Facts): Step | undefined => {
   const { work } = state
-  const { hasNewTerms, looseCut, restart, shortfall, standing, tip } = facts
-  const { contradicted = Infinity } = standing
+  const { hasNewTerms, looseCut, restart, shortfall, syncStatus, tip } = facts
+  const { contradicted = Infinity } = syncStatus
   if (hasNewTerms) return { _tag: "ChangeTerms" }
   if (restart._tag === "Withdrawn") return { _tag: "DropRestart", batch: restart.batch }
   if (restart._tag === "Due") return { _tag: "Restart", anchor: restart.anchor, height: restart.height, isNew: true }
@@ -228,10 +228,10 @@ const obstacle = (state: Making, facts: Facts): Step | undefined => {
   if (contradictsTip(facts) && tip <= parentNumber(work)) {
     return { _tag: "Contradicted", reason: `L1 has settled another batch ${tip}` }
   }
-  return shortfall === undefined || restartedAt(standing) > tip ? undefined : { _tag: "Stranded", shortfall }
+  return shortfall === undefined || restartedAt(syncStatus) > tip ? undefined : { _tag: "Stranded", shortfall }
 }
 
-const atChainsEnd = ({ finalHeight }: NodeNotes, { head, standing: { newest } }: Facts): Step => {
+const atChainsEnd = ({ finalHeight }: NodeNotes, { head, syncStatus: { newest } }: Facts): Step => {
   const has = `its final block is ${finalHeight}`
   if (finalHeight < newest.height) {
     return { _tag: "Behind", reason: `${has}, and this validator has had block ${newest.height}` }
@@ -252,7 +252,7 @@ const workOn = ({ node, work }: Making, facts: Facts): Step => {
 }
 
 export const nextStep = (before: Making, facts: Facts): Decision => {
-  const { generation, now, pace, standing } = facts
+  const { generation, now, pace, syncStatus } = facts
   const step = obstacle(before, facts)
   if (step?._tag === "ChangeTerms" || step?._tag === "FollowCut") return { state: before, step }
   if (step !== undefined) return { state: outOfStep(before), step }
@@ -262,12 +262,12 @@ export const nextStep = (before: Making, facts: Facts): Decision => {
   if (generation !== before.generation && facts.endsWithRevert) return computeAgain(outOfStep(current), facts)
 
   // A node that told a wrong state for a while leaves no trace in later blocks. Only the missing quorum shows it.
-  const { number } = standing.confirmed.header
+  const { number } = syncStatus.confirmed.header
   const hasMoved = number !== before.confirmed.number
   const hasWaited = !hasMoved && now >= before.confirmed.at + times.patience
   const state = hasMoved || hasWaited ? { ...current, confirmed: { number, at: now } } : current
-  const isOverdue = hasWaited && number + pace.checkpointInterval <= standing.newest.header.number
-  if (isOverdue && isAtNewest(state, standing)) return computeAgain(state, facts)
+  const isOverdue = hasWaited && number + pace.checkpointInterval <= syncStatus.newest.header.number
+  if (isOverdue && isAtNewest(state, syncStatus)) return computeAgain(state, facts)
 
   return { state: withNode(state, { isFresh: false }), step: workOn(state, facts) }
 }
@@ -294,7 +294,7 @@ export const afterBlock = (state: Making, rules: BatchRules, block: SourceBlock)
 }
 
 /** The node's blocks give the stored batch again. */
-export const afterSameBatch = (state: Making, batch: Batch, { newest }: Standing): Making =>
+export const afterSameBatch = (state: Making, batch: Batch, { newest }: SyncStatus): Making =>
   goOnFrom(state, batch.header.number < state.checkUpTo ? batch : newest)
 
 export const afterNewBatch = (state: Making, batch: Batch, hasReplaced: boolean): Making => ({
@@ -318,7 +318,7 @@ export const dispute = (
   const state = disputed(before, { since })
   const reason = `its blocks give another batch ${number} than this validator has stored`
   if (number <= facts.fixed.header.number) return { state, refusal: reason }
-  if (facts.standing.contradicted !== undefined || number <= facts.head) return { state, refusal: undefined }
+  if (facts.syncStatus.contradicted !== undefined || number <= facts.head) return { state, refusal: undefined }
   if (!facts.isRevertFinal) return { state, refusal: `${reason}, and L1's revert is not final yet` }
   return { state, refusal: facts.now < since + times.dispute ? reason : undefined }
 }
@@ -344,7 +344,7 @@ export const afterFork = (state: Making, dropped: number | undefined): Making =>
 export const firstInDispute = (state: Making, facts: LedgerFacts): number =>
   Math.min(
     droppedIn(state) ?? Infinity,
-    facts.standing.contradicted ?? Infinity,
+    facts.syncStatus.contradicted ?? Infinity,
     contradictsTip(facts) ? facts.tip : Infinity
   )
 
@@ -357,7 +357,7 @@ export const computeFrom = (state: Making, facts: LedgerFacts, sound: Batch | un
 
 /** After a rollback or a restart, L1 may have batches that no node's blocks give. Says when to ask other validators. */
 export const searchPeers = (state: Making, facts: Facts): { readonly state: Making; readonly isDue: boolean } => {
-  const { head, now, standing: { confirmed, newest }, tip } = facts
+  const { head, now, syncStatus: { confirmed, newest }, tip } = facts
   if (confirmed.header.number >= head) return { state: { ...state, lostSince: undefined }, isDue: false }
   const isBeyondRevert = Math.min(firstInDispute(state, facts), newest.header.number + 1) <= tip
   const since = state.lostSince ?? now

@@ -19,7 +19,7 @@
  */
 import { Array, Duration, Order } from "effect"
 import { quorumOf } from "../QuorumCertificate.ts"
-import type { Cut, Offer } from "./Offer.ts"
+import type { Cut, Offer } from "./OfferedCheckpoints.ts"
 
 export interface PlannedPace {
   readonly blockTime: Duration.Duration

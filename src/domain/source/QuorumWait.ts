@@ -7,7 +7,7 @@
  */
 import type { Checkpoint } from "../Checkpoint.ts"
 import { quorumOf } from "../QuorumCertificate.ts"
-import type { Offer } from "./Offer.ts"
+import type { Offer } from "./OfferedCheckpoints.ts"
 
 /** What a poster waits for. */
 export interface Wait {

@@ -8,12 +8,12 @@ import { max } from "effect/BigInt"
 import { noTotals, type ProverTotals } from "../Checkpoint.ts"
 import type { Anchor, Batch } from "./Batch.ts"
 import type { Restart } from "./SourceChain.ts"
-import type { Standing } from "./Standing.ts"
+import type { SyncStatus } from "./SyncStatus.ts"
 
 export interface RestartFacts {
   /** The operator's `--restart-at`. */
   readonly flag: Restart | undefined
-  readonly standing: Standing
+  readonly syncStatus: SyncStatus
   /** The number of the newest stored batch that L1 has checkpointed or settled. */
   readonly fixed: number
   /** The first number that L1 has neither checkpointed nor settled. */
@@ -35,9 +35,9 @@ export type RestartPlan =
   | { readonly _tag: "Withdrawn"; readonly batch: number }
 
 /** L1 outranks the store. A restart beyond L1's next batch follows the validator's own batches. */
-const anchorFor = ({ batch }: Restart, { parentOnL1, standing, storedParent }: RestartFacts): Anchor | undefined => {
+const anchorFor = ({ batch }: Restart, { parentOnL1, syncStatus, storedParent }: RestartFacts): Anchor | undefined => {
   if (parentOnL1 !== undefined) return parentOnL1
-  if (storedParent === undefined || (standing.contradicted ?? Infinity) < batch) return undefined
+  if (storedParent === undefined || (syncStatus.contradicted ?? Infinity) < batch) return undefined
   return { number: batch - 1, hash: storedParent.header.hash, totals: storedParent.totals }
 }
 
@@ -48,20 +48,20 @@ const anchorBelow = ({ header, totals }: Batch): Anchor => ({
 })
 
 const stands = ({ from, header }: Batch, anchor: Anchor | undefined, facts: RestartFacts): boolean => {
-  const { flag, next, standing: { contradicted = Infinity } } = facts
+  const { flag, next, syncStatus: { contradicted = Infinity } } = facts
   const mayBeOnL1 = header.number < next
   if (flag?.batch !== header.number || flag.height !== from) return mayBeOnL1 && contradicted === Infinity
   return anchor === undefined ? mayBeOnL1 && contradicted >= header.number : anchor.hash === header.parentHash
 }
 
-const isDue = (flag: Restart, { next, standing, stored }: RestartFacts): boolean => {
+const isDue = (flag: Restart, { next, syncStatus, stored }: RestartFacts): boolean => {
   if (stored === undefined) return true
   // A validator that has been away may not know yet that L1 has gone on with the stored batch.
-  return stored.from !== flag.height && (flag.batch >= next || standing.contradicted !== undefined)
+  return stored.from !== flag.height && (flag.batch >= next || syncStatus.contradicted !== undefined)
 }
 
 export const planRestart = (facts: RestartFacts): RestartPlan => {
-  const { fixed, flag, standing: { restarted } } = facts
+  const { fixed, flag, syncStatus: { restarted } } = facts
   const anchor = flag !== undefined && flag.batch > fixed ? anchorFor(flag, facts) : undefined
   const made = restarted !== undefined && restarted.header.number > fixed ? restarted : undefined
   if (made !== undefined && !stands(made, anchor, facts)) return { _tag: "Withdrawn", batch: made.header.number }
@@ -71,7 +71,7 @@ export const planRestart = (facts: RestartFacts): RestartPlan => {
 
 /** Why the flag does not do what its operator expects. */
 export const whyIgnored = (facts: RestartFacts, plan: RestartPlan): string | undefined => {
-  const { fixed, flag, next, standing: { contradicted, oldest }, stored } = facts
+  const { fixed, flag, next, syncStatus: { contradicted, oldest }, stored } = facts
   if (flag === undefined) return undefined
   if (flag.batch > next) return "the ledger keeps the batches in between, even if the chain has dropped them"
   if (plan._tag === "Due" || plan._tag === "Withdrawn") return undefined

@@ -7,7 +7,7 @@ import type { Outcome } from "./Books.ts"
 import { marketOf, neededPrice, type Setting } from "./Market.ts"
 import type { PlayerName } from "./Players.ts"
 import { pureEngine } from "./PureEngine.ts"
-import { ProverGroup, Scenario, type ScenarioJson } from "./Scenario.ts"
+import { ProverGroup, Scenario, type ScenarioJson } from "./ScenarioFile.ts"
 import { withFloor } from "./Variants.ts"
 
 export const hour = 3_600
@@ -33,7 +33,7 @@ export const provers = (
   })
 }
 
-export interface Trial {
+export interface Variation {
   readonly hours: number
   /** In gwei. Default: that of the setting. */
   readonly baseFee?: number
@@ -45,7 +45,7 @@ export interface Trial {
 }
 
 /** The setting's rollup and proofs in other surroundings. */
-export const trial = (setting: Setting, given: Trial): Setting => {
+export const varied = (setting: Setting, given: Variation): Setting => {
   const { demand, shocks } = Schema.decodeSync(Schema.Struct(Scenario.fields))({
     demand: given.demand ?? {},
     shocks: given.shocks ?? []
@@ -67,7 +67,7 @@ export const trial = (setting: Setting, given: Trial): Setting => {
 
 /** The cost of proving a block at the target, with its merge. */
 export const provingCostOf = (setting: Setting): bigint => {
-  const { groups, mergeTime, usualTime } = marketOf(trial(setting, { hours: 1 }))
+  const { groups, mergeTime, usualTime } = marketOf(varied(setting, { hours: 1 }))
   return groups[0].costOf(usualTime + mergeTime, 0)
 }
 
@@ -100,7 +100,7 @@ export const shockHour = 3
  */
 export const costShock = Effect.fnUntraced(function*(setting: Setting, shock: CostShock) {
   const { backlog = setting.terms.price.backlog, elasticity = 0.5, flags, hours = 9, skipsLosses, targets } = shock
-  const shocked = trial(setting, {
+  const shocked = varied(setting, {
     hours: shockHour + hours,
     baseFee: 0.001,
     provers: [provers(setting, 3, { flags, skipsLosses, unblocksAtLoss: false })],
@@ -139,13 +139,13 @@ export interface Deviation {
 }
 
 /** Runs a market of honest provers once, and returns a function that compares a player with it. */
-export const deviations = Effect.fnUntraced(function*(setting: Setting, given: Trial, [playing, all] = [1, 3]) {
-  const honest = yield* run(trial(setting, { ...given, provers: [provers(setting, all)] }))
+export const deviations = Effect.fnUntraced(function*(setting: Setting, given: Variation, [playing, all] = [1, 3]) {
+  const honest = yield* run(varied(setting, { ...given, provers: [provers(setting, all)] }))
   const usual = Number(honest.provers[0]!.profitPerDay)
   const others = playing < all ? [provers(setting, all - playing)] : []
   return Effect.fnUntraced(function*(player: PlayerName): Effect.fn.Return<Deviation> {
     const group = provers(setting, playing, { player })
-    const outcome = yield* run(trial(setting, { ...given, provers: [group, ...others] }))
+    const outcome = yield* run(varied(setting, { ...given, provers: [group, ...others] }))
     const [own = NaN, honestProfit = NaN] = outcome.provers.map(({ profitPerDay }) => Number(profitPerDay))
     return { outcome, gain: 100 * (own - usual) / Math.abs(usual), honestProfit, kept: 100 * honestProfit / usual }
   })
@@ -155,7 +155,7 @@ export const deviations = Effect.fnUntraced(function*(setting: Setting, given: T
 export const deviation = (
   setting: Setting,
   player: PlayerName,
-  given: Trial,
+  given: Variation,
   of?: [number, number]
 ): Effect.Effect<Deviation> => Effect.flatMap(deviations(setting, given, of), (beside) => beside(player))
 

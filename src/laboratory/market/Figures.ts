@@ -8,7 +8,7 @@ import { liveUpTo } from "../../domain/fees/Liveness.ts"
 import { worstShape, gasOfUpdate } from "../../domain/fees/ReceiptGas.ts"
 import type { Outcome } from "./Books.ts"
 import { baseFeeAxis, type Chart, type Figure, lineOf } from "./Chart.ts"
-import { hour, priceFor, provers, provingCostOf, run, trial } from "./Experiments.ts"
+import { hour, priceFor, provers, provingCostOf, run, varied } from "./Experiments.ts"
 import { feesFrom, startOf } from "./FeeSeries.ts"
 import { fittedFees, spikeWeeks } from "./FittedFees.ts"
 import { livenessTermsOf, marketOf, type Setting } from "./Market.ts"
@@ -17,7 +17,7 @@ import { priceFigure } from "./PriceFigure.ts"
 import { withoutMarket, withRules } from "./Variants.ts"
 
 const cost = (setting: Setting): Effect.Effect<Figure> => {
-  const market = marketOf(trial(setting, { hours: 1 }))
+  const market = marketOf(varied(setting, { hours: 1 }))
   const { checkpointInterval } = market.rollup
   const fees = [0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30, 100]
   const sizes = [8, 16, 32, 64, 128].filter((size, i) => i === 0 || size <= market.system.maxBlocks)
@@ -25,7 +25,7 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
   const ofGas = (gas: number) => fees.map((fee) => inMoney(1.1e9 * fee * gas))
   const limit = (terms: Setting["terms"], size: number, count: number) => {
     const settling = { blocksPerUpdate: size, maxBlocks: size }
-    const sized = livenessTermsOf(marketOf(trial({ ...setting, terms }, { hours: 1, terms: { settling } })))
+    const sized = livenessTermsOf(marketOf(varied({ ...setting, terms }, { hours: 1, terms: { settling } })))
     return Number(liveUpTo(sized, count).baseFee) / 1e9
   }
   const [plain, funded] = [withoutMarket(setting.terms), withRules(setting.terms, {})]
@@ -67,7 +67,7 @@ export const deviationChart = Effect.fnUntraced(function*(setting: Setting, titl
   const profitOf = (player: PlayerName, pot: number) => {
     const groups = [provers(setting, 1, { player }), provers(setting, 2)] as const
     const given = { hours: 6, baseFee: 0.01, provers: groups, terms: { price: priceFor(setting, pot) } }
-    return Effect.map(run(trial(setting, given)), (outcome) => Number(outcome.provers[0]!.profitPerDay))
+    return Effect.map(run(varied(setting, given)), (outcome) => Number(outcome.provers[0]!.profitPerDay))
   }
   // The honest prover has the player's place in the order, because that place may lead one run more than the others.
   const honest = yield* Effect.forEach(pots, (pot) => profitOf("honest", pot))
@@ -103,7 +103,7 @@ const redundancy = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Retu
   const aDay = (rollover: boolean) => (baseFee: number) => {
     const terms = withRules(setting.terms, { rollover })
     return Effect.map(
-      run(trial(setting, { hours: 24, baseFee, provers: [provers(setting, 3, { flags: true })], terms })),
+      run(varied(setting, { hours: 24, baseFee, provers: [provers(setting, 3, { flags: true })], terms })),
       ({ redundantProofs }) => redundantProofs
     )
   }
@@ -122,7 +122,7 @@ const redundancy = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Retu
 
 export const spikeChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Chart> {
   const baseFees = feesFrom(fittedFees(setting.scenario.seed), startOf(spikeWeeks[0]))
-  const week = trial({ ...setting, baseFees }, { hours: 168 })
+  const week = varied({ ...setting, baseFees }, { hours: 168 })
   const plain = yield* run({ ...week, terms: withoutMarket(week.terms) })
   const funded = yield* run({ ...week, terms: withRules(week.terms, {}) })
   const values = Array.makeBy(42, (index) => 4 * (index + 1))
@@ -154,7 +154,7 @@ const vanishingChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.
     const workers = Math.ceil(usualTime / blockTime)
     const speed = (1 + percent / 100) * usualTime / blockTime / workers / 2
     return Effect.map(
-      run(trial(setting, {
+      run(varied(setting, {
         hours: 13,
         baseFee: 0.1,
         provers: [

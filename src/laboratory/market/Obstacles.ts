@@ -6,7 +6,7 @@ import { explainCondition } from "../../domain/Condition.ts"
 import { beyondReach } from "../../domain/settling/Reach.ts"
 import { explainPace } from "../../rollup/config/SizingReview.ts"
 import type { Market } from "./Market.ts"
-import { slot } from "./pure/Chain.ts"
+import { slot } from "./pure/PureChain.ts"
 
 /** The part of the poster's capacity that the rollup's checkpoints take. */
 export const posterLoad = ({ blockTime, intervalsAtOnce, rollup }: Market): number => {

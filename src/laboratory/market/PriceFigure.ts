@@ -5,7 +5,7 @@ import { Array, Duration, Effect } from "effect"
 import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import type { BaselineName } from "./Baselines.ts"
 import type { Chart, Figure, Line } from "./Chart.ts"
-import { costShock, deviation, hour, provers, run, trial } from "./Experiments.ts"
+import { costShock, deviation, hour, provers, run, varied } from "./Experiments.ts"
 import { marketOf, type Setting } from "./Market.ts"
 import { withoutMarket, withRules } from "./Variants.ts"
 
@@ -62,7 +62,7 @@ export const costChart = Effect.fnUntraced(function*(setting: Setting, targets: 
 const demandChart = Effect.fnUntraced(function*(setting: Setting): Effect.fn.Return<Chart> {
   const values = Array.makeBy(16, (index) => 2 * (index - 1))
   const lineOf = Effect.fnUntraced(function*(rule: PriceRule) {
-    const { samples } = yield* run(trial(under(setting, rule), {
+    const { samples } = yield* run(varied(under(setting, rule), {
       hours: 1.5,
       baseFee: 0.001,
       provers: [provers(setting, 3, { flags: rule.flags ?? false })],

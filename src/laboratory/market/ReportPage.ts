@@ -6,7 +6,7 @@ import type { Answer, CaseAnswer, Findings, Values } from "./Answer.ts"
 import { type Chart, rowsOf } from "./Chart.ts"
 import { chartPicture, escaped } from "./ChartPicture.ts"
 import { runCharts } from "./RunCharts.ts"
-import * as Summary from "./Summary.ts"
+import * as Summary from "./AnswerText.ts"
 import { etherOf } from "./Wording.ts"
 
 const style = `

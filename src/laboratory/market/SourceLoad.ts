@@ -7,7 +7,7 @@ import { type ProofTimes, withBlockTime } from "../../domain/ProofTimes.ts"
 import type { ProofSpeed } from "../../domain/source/Sizing.ts"
 import { type BatchSize, predictBatches, type PredictedBatch, timesTraffic, type Traffic } from "../../domain/source/Traffic.ts"
 import type { Setting } from "./Market.ts"
-import { type Scenario, usualProving } from "./Scenario.ts"
+import { type Scenario, usualProving } from "./ScenarioFile.ts"
 
 /** In absolute terms, so that it stays the same when advice changes the size of batches. */
 export interface SourceLoad {

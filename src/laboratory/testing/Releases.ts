@@ -3,7 +3,7 @@
  */
 import { Context, Effect, Layer, Schema, Scope } from "effect"
 import { ProofSystem } from "../../proofs/ProofSystem.ts"
-import { upgradeKeys } from "../Faults.ts"
+import { upgradeKeys } from "../ModelFaults.ts"
 import type { ModelChain } from "../ModelChain.ts"
 import { simulatedAccount } from "../Simulation.ts"
 import type { System } from "./OwnProofs.ts"

@@ -3,7 +3,7 @@
  */
 import { Clock, Context, Effect, Layer, Record, Ref, Schema, Scope, Struct } from "effect"
 import { inspect } from "node:util"
-import type { L1Event } from "../../chains/l1/Events.ts"
+import type { L1Event } from "../../chains/l1/logs/Events.ts"
 import { sumOf } from "../../domain/Amount.ts"
 import type { Header } from "../../domain/Block.ts"
 import { type CreditKind, creditKinds } from "../../domain/contracts/Rewards.ts"

@@ -4,7 +4,7 @@
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Effect, FileSystem, Result, Schema, Struct } from "effect"
 import { dirname, resolve } from "node:path"
-import { describeFaults, faultsOf } from "./Faults.ts"
+import { describeFaults, faultsOf } from "./SchemaFaults.ts"
 import { type ParsedJson, parseJson } from "./JsonText.ts"
 import { readSmallFile } from "./SmallFile.ts"
 import { isObject, rewriteJson } from "./TypedJson.ts"

@@ -2,7 +2,7 @@
  * Prepares the process for a program that runs until it is told to stop.
  */
 import { Effect, type Scope } from "effect"
-import { NamedWaits } from "../telemetry/Waiting.ts"
+import { NamedWaits } from "../telemetry/NamedWaits.ts"
 import { printOnlyLog } from "./StandardStreams.ts"
 
 /** Handles a signal until the scope closes. */

@@ -21,7 +21,7 @@ import {
   type Role,
   startLine,
   storedLine
-} from "./Messages.ts"
+} from "./ProtocolLines.ts"
 import { limitOfRequest, WhyCancelled } from "./RequestLimit.ts"
 
 /** The process gives no more answers. */

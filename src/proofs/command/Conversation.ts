@@ -5,7 +5,7 @@
 import { Duration, Option, Result, Schema } from "effect"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
 import type { Timeouts } from "./CommandManifest.ts"
-import { type Answer, CommandLine, type Progress, type PurchaseLine, type Ready, type Request } from "./Messages.ts"
+import { type Answer, CommandLine, type Progress, type PurchaseLine, type Ready, type Request } from "./ProtocolLines.ts"
 import { manifestRemark, type RequestLimit } from "./RequestLimit.ts"
 
 /** Who waits for a request. */

@@ -11,7 +11,7 @@ import type { Bytes32, HexBytes } from "../../domain/Hash.ts"
 import { writing } from "../../platform/files/HashedFile.ts"
 import type { OnProgress, ProvingFailed } from "../ProofSystem.ts"
 import type { LocalWitness } from "./LocalWitness.ts"
-import type { Answer } from "./Messages.ts"
+import type { Answer } from "./ProtocolLines.ts"
 
 /** Returns at least one of these parts, each checked by its hash. */
 export type FetchParts = (

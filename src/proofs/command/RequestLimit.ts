@@ -6,7 +6,7 @@
  */
 import { Context, type Duration, Effect } from "effect"
 import type { Timeouts } from "./CommandManifest.ts"
-import type { CancelReason, Request } from "./Messages.ts"
+import type { CancelReason, Request } from "./ProtocolLines.ts"
 
 export interface RequestLimit {
   readonly within: Duration.Duration

@@ -3,7 +3,7 @@
  */
 import { Cause, Effect, Equal, Queue, Schedule, Stream } from "effect"
 import { BlockNumber } from "../../domain/Amount.ts"
-import { awaitGenesis, followBlocks } from "../../chains/ledger/Follower.ts"
+import { awaitGenesis, followBlocks } from "../../chains/ledger/LedgerFollower.ts"
 import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { NodeService } from "../node/NodeService.ts"

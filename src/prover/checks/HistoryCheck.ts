@@ -2,7 +2,7 @@
  * Says how much of the rollup's history L1's providers keep. A node needs none of the old logs.
  */
 import { Effect } from "effect"
-import { checkHistory } from "../../chains/l1/account/History.ts"
+import { checkHistory } from "../../chains/l1/account/HistoryQueries.ts"
 import type { RollupContracts } from "../../chains/l1/account/Registration.ts"
 import type { Check } from "./Check.ts"
 import { Unchecked } from "../../platform/errors/Unchecked.ts"

@@ -2,7 +2,7 @@
  * Tells up to which base fee nodes with this configuration keep the rollup live, and warns if L1's is higher.
  */
 import { Duration, Effect } from "effect"
-import { presentFork, readFork } from "../../chains/l1/PresentFork.ts"
+import { presentFork, readFork } from "../../chains/l1/gas/PresentFork.ts"
 import { builtInSystems } from "../../domain/BuiltInSystems.ts"
 import { hasFund, refundFigures, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { gwei, shortAmount } from "../../domain/Ether.ts"
@@ -12,8 +12,8 @@ import { budgetsNeeded, explainLiveness, explainProviders, type LiveLimit, type 
 import { expectedGas, gasOfUpdate, worstShape } from "../../domain/fees/ReceiptGas.ts"
 import { ancestryIn } from "../../domain/fees/RefundSizing.ts"
 import type { Deployment } from "../../chains/l1/contracts/Deployment.ts"
-import { confirmsEarnings } from "../../chains/l1/EarningsSources.ts"
-import { refundWarning } from "../../chains/l1/RefundGap.ts"
+import { confirmsEarnings } from "../../chains/l1/providers/EarningsSources.ts"
+import { refundWarning } from "../../chains/l1/gas/RefundGap.ts"
 import { commandClient, readL1, withL1Client } from "../../chains/l1/L1Client.ts"
 import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import { repricedGas } from "../../domain/fees/Repricing.ts"

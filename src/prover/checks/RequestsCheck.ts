@@ -2,7 +2,7 @@
  * The check of `doctor` that tries each kind of request that a node needs, on each L1 provider.
  */
 import { Effect } from "effect"
-import { type Asker, describe, type Refusal, refusalsOf } from "../../chains/l1/ProviderNeeds.ts"
+import { type Asker, describe, type Refusal, refusalsOf } from "../../chains/l1/providers/ProviderNeeds.ts"
 import { type ProviderUrls, urlsOf } from "../../chains/l1/Providers.ts"
 import { ProviderOf } from "../../chains/l1/providers/HttpProvider.ts"
 import type { Condition } from "../../domain/Condition.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect, Equal, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../chains/l1/L1.ts"
-import { findSystemId } from "../../chains/l1/SystemIds.ts"
+import { findSystemId } from "../../chains/l1/office/SystemIds.ts"
 import type { Condition } from "../../domain/Condition.ts"
 import type { Address, Bytes32 } from "../../domain/Hash.ts"
 import { Alarms } from "../../platform/telemetry/Alarms.ts"

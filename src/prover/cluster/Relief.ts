@@ -48,7 +48,7 @@ export const probedOutagesOf = (host: string, alarms: ReadonlyArray<Alarm>): Dep
 export const suspectsIn = (alarms: ReadonlyArray<Alarm>): Dependencies =>
   Array.dedupe(alarms.flatMap(({ cause }) => cause._tag === "NodeIsolated" ? "its peers" : outageIn(cause) ?? []))
 
-export interface Standing {
+export interface DependencyState {
   readonly lacks: Dependencies
   readonly guards: Dependencies
 }
@@ -57,7 +57,7 @@ export interface Standing {
  * Returns what a role would gain on another host, or nothing if it should stay. Each move gains something and loses
  * nothing, so there is no circle. A role that a guard holds back stays where that guard is.
  */
-export const gainOfMove = (role: RoleName, holder: Standing, standby: Standing): Dependencies => {
+export const gainOfMove = (role: RoleName, holder: DependencyState, standby: DependencyState): Dependencies => {
   const needed = (dependencies: Dependencies): Dependencies => Array.intersection(roleNeeds[role], dependencies)
   const before = needed(holder.lacks)
   const after = needed([...standby.lacks, ...standby.guards])

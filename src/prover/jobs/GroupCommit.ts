@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Database } from "../store/Database.ts"
-import { heldBy, leaseKey, type Take, take } from "./Claims.ts"
+import { heldBy, leaseKey, type Take, take } from "./Leasing.ts"
 import { canDo } from "./HostChoice.ts"
 import type { JobSpec, Lease } from "./Jobs.ts"
 import { applyReport, type Report } from "./Reports.ts"

@@ -59,7 +59,7 @@ const isForL1 = ({ kind }: Pick<JobSpec, "kind">): boolean => kind === "submissi
 export const freeWorkers = ({ forUpdates = 0, slots }: Capabilities, held: ReadonlyArray<Pick<JobSpec, "kind">>): number =>
   slots - Math.max(forUpdates, held.filter(isForL1).length) - held.filter((job) => !isForL1(job)).length
 
-/** Whether a host can do a job. The claim in `Claims.ts` has the same conditions. */
+/** Whether a host can do a job. The claim in `Leasing.ts` has the same conditions. */
 export const canDo = (can: Capabilities, job: Pick<JobSpec, "requires" | "size">): boolean => {
   const { cores, memory, proofSystem } = job.requires
   return can.proofSystems.includes(proofSystem) && can.sizes.includes(job.size) && cores <= can.cores && memory <= can.memory

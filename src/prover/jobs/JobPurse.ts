@@ -2,8 +2,8 @@
  * The purse of one attempt at a job (OC-8).
  */
 import { Effect, Option } from "effect"
-import { explainDeclined } from "../../domain/planning/Buying.ts"
-import { defaultHintRules } from "../../domain/planning/Hint.ts"
+import { explainDeclined } from "../../domain/planning/pay/Buying.ts"
+import { defaultHintRules } from "../../domain/planning/peers/Hint.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { ProvingFailed } from "../../proofs/ProofSystem.ts"
 import type { Purse } from "../../proofs/Purse.ts"

@@ -4,8 +4,8 @@
  * A host times its own jobs, and states the result with its heartbeat. Only jobs of one *class* compare: a host that
  * takes no big blocks would otherwise seem faster than the one that proves them.
  */
-import { isMuchLater } from "../../domain/planning/Forecast.ts"
-import { defaultHintRules } from "../../domain/planning/Hint.ts"
+import { isMuchLater } from "../../domain/planning/peers/EarliestFinish.ts"
+import { defaultHintRules } from "../../domain/planning/peers/Hint.ts"
 import type { Capabilities, JobSpec } from "./Jobs.ts"
 
 type Timed = Pick<Capabilities, "times">

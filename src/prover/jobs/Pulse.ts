@@ -7,7 +7,7 @@ import { uptime } from "../../platform/time/Uptime.ts"
 import type { Database } from "../store/Database.ts"
 import type { HostSession } from "./HostSession.ts"
 import type { Terms } from "./Jobs.ts"
-import { sweep } from "./Sessions.ts"
+import { sweep } from "./HostSessions.ts"
 
 /**
  * Sends heartbeats until the scope closes. Dead hosts are detected to the millisecond. A process that lost contact with the database within

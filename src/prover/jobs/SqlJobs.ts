@@ -14,9 +14,9 @@ import { HostSession, type Revocation } from "./HostSession.ts"
 import { HostView, type JobId, Jobs, JobUnknown, type JobsView, LeaseTerms, OutputCheck } from "./Jobs.ts"
 import { makeJobsTables } from "./JobsTables.ts"
 import { makePulse } from "./Pulse.ts"
-import { hostViews, type SeenHost } from "./Sessions.ts"
+import { hostViews, type SeenHost } from "./HostSessions.ts"
 import { getJob, listJobs, viewJobs } from "./Views.ts"
-import { makeWaiting } from "./Waiting.ts"
+import { makeWaiting } from "./JobWaiters.ts"
 
 /** The most bytes in one transaction, unless a single request has more. */
 const batchWeight = 8 << 20

@@ -10,7 +10,7 @@ import type { Database } from "../store/Database.ts"
 import { inOneTrip } from "../store/OneTrip.ts"
 import { dropBlobs, forgetRows, hasEnded, hashOf, putBlobs } from "./JobRows.ts"
 import { type JobSpec, JobState } from "./Jobs.ts"
-import type { Standing, Transaction } from "./Transaction.ts"
+import type { JobRow, Transaction } from "./Transaction.ts"
 
 /** Serialises submissions over all hosts. If two hosts submitted the same new job at the same time, its input would be counted twice. */
 const submissionLock = 0x6c69676e
@@ -43,7 +43,7 @@ type Request = ReturnType<typeof requestOf>
  * Whether a request replaces the stored job. A result stays as long as the keys do. So does a first attempt that is
  * running: a ledger may encode a right witness differently each time, and hours of work would be lost for nothing.
  */
-const isOutdated = (stored: Standing, { row }: Request): boolean => {
+const isOutdated = (stored: JobRow, { row }: Request): boolean => {
   if (stored.proof_system !== row.proof_system) return true
   if (stored.state === "done" || (stored.state === "running" && stored.attempts === 1)) return false
   return (["input", "size", "cores", "memory"] as const).some((column) => stored[column] !== row[column])

@@ -11,7 +11,7 @@ import type { AttemptOutcome, JobSpec, JobState } from "./Jobs.ts"
 import { whyGivenUp } from "./Quarantine.ts"
 
 /** The columns of a job that reports and submissions look at. */
-export interface Standing {
+export interface JobRow {
   readonly id: string
   readonly seq: number
   state: JobState
@@ -36,7 +36,7 @@ export interface Standing {
 /** The columns that `flush` writes, with their types. */
 const written = { state: "text", reason: "text", troubles: "int4", ended_by: "text" } as const
 
-type Change = Partial<Pick<Standing, keyof typeof written>>
+type Change = Partial<Pick<JobRow, keyof typeof written>>
 
 /** The output of a job. */
 export interface Output {
@@ -56,12 +56,12 @@ interface EndedAttempt {
 }
 
 export class Transaction {
-  readonly rows = new Map<string, Standing>()
+  readonly rows = new Map<string, JobRow>()
   /** Outputs to store. */
   readonly outputs: Array<Output> = []
-  private readonly changed = new Set<Standing>()
+  private readonly changed = new Set<JobRow>()
   private readonly ends: Array<EndedAttempt> = []
-  private readonly troubled = new Set<Standing>()
+  private readonly troubled = new Set<JobRow>()
   private readonly ended: Array<string> = []
   private readonly revoked = new Set<string>()
   private ready = false
@@ -83,7 +83,7 @@ export class Transaction {
     const { database, sql } = this
     const wanted = [...new Set(ids)].map((id) => ({ id }))
     if (wanted.length === 0) return
-    const rows = yield* sql<Standing>`SELECT j.id, CAST(j.seq AS float8) AS seq, j.state, j.reason, j.priority, j.attempts, j.troubles, j.session, j.ended_by,
+    const rows = yield* sql<JobRow>`SELECT j.id, CAST(j.seq AS float8) AS seq, j.state, j.reason, j.priority, j.attempts, j.troubles, j.session, j.ended_by,
       j.proof_system, j.size, j.cores, j.memory, j.input
       FROM ${jsonRows(sql, { id: "text" }, wanted)} JOIN jobs j ON j.id = given.id ORDER BY j.seq ${
         sql.literal(database.dialect === "postgres" ? "FOR UPDATE OF j" : "")
@@ -96,7 +96,7 @@ export class Transaction {
     }
   })
 
-  change(row: Standing, to: Change): void {
+  change(row: JobRow, to: Change): void {
     Object.assign(row, to)
     this.changed.add(row)
     if (to.state === "ready") this.noteReady()
@@ -104,7 +104,7 @@ export class Transaction {
   }
 
   /** Ends a job's running attempt. `to` is the job's new state. */
-  endAttempt(row: Standing, outcome: AttemptOutcome, reason: string, to: Change): void {
+  endAttempt(row: JobRow, outcome: AttemptOutcome, reason: string, to: Change): void {
     this.ends.push({ job: row.id, number: row.attempts, outcome, reason })
     const troubles = outcome === "failed" || outcome === "lost" ? row.troubles + 1 : row.troubles
     if (troubles > row.troubles) this.troubled.add(row)
@@ -112,7 +112,7 @@ export class Transaction {
   }
 
   /** Notifies the host that its lease has ended. */
-  revoke(row: Pick<Standing, "session">): void {
+  revoke(row: Pick<JobRow, "session">): void {
     if (row.session !== null) this.revoked.add(row.session)
   }
 
@@ -153,7 +153,7 @@ export class Transaction {
     yield* inOneTrip(this.database, writes)
   })
 
-  private writeRows(rows: ReadonlyArray<Standing>) {
+  private writeRows(rows: ReadonlyArray<JobRow>) {
     return this.sql`UPDATE jobs SET state = given.state, reason = given.reason, troubles = given.troubles, ended_by = given.ended_by
       FROM ${jsonRows(this.sql, { id: "text", ...written }, rows)} WHERE jobs.id = given.id`
   }

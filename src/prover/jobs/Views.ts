@@ -6,7 +6,7 @@ import type { Database } from "../store/Database.ts"
 import { jsonRows } from "../../platform/sql/JsonRows.ts"
 import { fromRow, type SpecRow, specColumns, specFields } from "./JobRows.ts"
 import { type Attempt, type Capabilities, Job, JobId, type JobSpec, type JobState } from "./Jobs.ts"
-import { hostViews } from "./Sessions.ts"
+import { hostViews } from "./HostSessions.ts"
 
 type Requirements = Pick<JobSpec, "size" | "requires">
 

@@ -9,7 +9,7 @@ import { type NamedSuccessor, readSuccessor } from "../../chains/l1/contracts/Su
 import { type L1Unavailable, systemIdOf } from "../../chains/l1/L1.ts"
 import { l1Reader, withL1Client } from "../../chains/l1/L1Client.ts"
 import type { ProviderUrls } from "../../chains/l1/Providers.ts"
-import { findSystemId } from "../../chains/l1/SystemIds.ts"
+import { findSystemId } from "../../chains/l1/office/SystemIds.ts"
 import { ask } from "../../chains/l1/viem/Clients.ts"
 import { takesProofs } from "../../chains/l1/viem/StateUpdate.ts"
 import type { Address, Bytes32 } from "../../domain/Hash.ts"

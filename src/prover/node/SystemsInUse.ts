@@ -8,7 +8,7 @@
  */
 import { Array, Context, Effect, Layer, Option, Record, Schema, Stream, SubscriptionRef } from "effect"
 import { L1, type L1Unavailable, type ProofSystems, systemIdOf } from "../../chains/l1/L1.ts"
-import { askParameters } from "../../chains/l1/RulesInOffice.ts"
+import { askParameters } from "../../chains/l1/office/RulesInOffice.ts"
 import { ProtocolParameters } from "../../domain/contracts/ProtocolParameters.ts"
 import { superviseLoops } from "../../platform/process/Loops.ts"
 import { type RoleFibers, runLoops } from "../../platform/process/RoleFibers.ts"

@@ -53,7 +53,7 @@ export const isSameEntry = (one: Entry, other: Entry): boolean => {
   return Equal.equals({ ...one, isProven: true }, { ...other, isProven: true })
 }
 
-/** What L1 held before a block, as far as that is proven (`chains/l1/logs/Tally.ts`). */
+/** What L1 held before a block, as far as that is proven (`chains/l1/logs/Completeness.ts`). */
 const Tally = Schema.Struct({
   tip: Schema.optionalKey(Schema.Struct({ number: Schema.Int, hash: Schema.optional(Schema.String) })),
   credit: Schema.optionalKey(Schema.BigIntFromString)

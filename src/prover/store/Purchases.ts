@@ -15,7 +15,7 @@
 import { Context, Effect, Layer, Option } from "effect"
 import { Migrator, SqlClient, type SqlError } from "effect/sql"
 import { day } from "../../domain/outbox/Budget.ts"
-import { besideAssembly, type Declined, forgottenAfter, type Prices, type Product, whyNotBuy } from "../../domain/planning/Buying.ts"
+import { besideAssembly, type Declined, forgottenAfter, type Prices, type Product, whyNotBuy } from "../../domain/planning/pay/Buying.ts"
 import type { Outcome } from "../../proofs/Purse.ts"
 import type { JobId } from "../jobs/Jobs.ts"
 import { aboutOf } from "../jobs/ProofJobs.ts"

@@ -6,7 +6,7 @@ import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import { exactAmount } from "../../domain/Ether.ts"
 import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { ConfigurationUnusable, type Document } from "../../platform/config/ConfigurationFile.ts"
-import { lineNote } from "../../platform/config/Faults.ts"
+import { lineNote } from "../../platform/config/SchemaFaults.ts"
 import { type MarketFields, type MarketSection, type PreferredSystem, withMarketRules } from "./MarketTerms.ts"
 
 type Checked<A> = Effect.Effect<A, ConfigurationUnusable>

@@ -15,8 +15,8 @@ import { executorOf } from "./GovernorReview.ts"
 import { type AnyProposal, Approval, type DecisionOf, DecisionRefused, type EarlyRevert, keysOf, refuse, timeOf } from "./Proposal.ts"
 import { type L1Step, recordHandOver, type RollupFiles } from "./RollupFiles.ts"
 import { isSafeFile, readSafeFile } from "./SafeFile.ts"
-import { sendDecision, type Sender, sendUnlessDone } from "./Sending.ts"
-import { readRegistry, readProgress, type Registry } from "./Progress.ts"
+import { sendDecision, type Sender, sendUnlessDone } from "./DecisionTransactions.ts"
+import { readRegistry, readProgress, type Registry } from "./DecisionProgress.ts"
 import { completeSuccession, type GoOn, remind, resumeSuccession, warnOfSuccessor, withoutConsent } from "./Install.ts"
 import { confirmDuringTimelock, noteTimelock } from "./Timelocks.ts"
 import { type Ballot, type Ballots, certificateOf, tally } from "./Tally.ts"
@@ -28,7 +28,7 @@ const countApprovals = Effect.fnUntraced(
     for (const file of files) {
       const read = yield* Effect.result(readConfigurationFile(Approval, file))
       if (Result.isSuccess(read)) {
-        ballots.push({ ...read.success, file, standing: yield* readProgress(registry, read.success.proposal) })
+        ballots.push({ ...read.success, file, decisionState: yield* readProgress(registry, read.success.proposal) })
       } else {
         yield* Effect.logWarning(
           `left out ${file}: ${read.failure.reason}. An approval is what \`lignum validator approve\` prints`
@@ -89,9 +89,9 @@ interface Decided {
 const sendApprovals = Effect.fnUntraced(function*(sender: Sender, files: ReadonlyArray<string>): L1Step<Decided> {
   const registry = yield* readRegistry(sender)
   const ballots = yield* countApprovals(registry, files)
-  const [{ proposal, standing }] = ballots
-  if (standing.is === "open") yield* sendDecision(sender, proposal, certificateOf(ballots, registry.validators))
-  yield* Effect.logInfo(standing.is === "open" ? "L1 has accepted the decision" : "L1 has this decision already")
+  const [{ proposal, decisionState }] = ballots
+  if (decisionState.is === "open") yield* sendDecision(sender, proposal, certificateOf(ballots, registry.validators))
+  yield* Effect.logInfo(decisionState.is === "open" ? "L1 has accepted the decision" : "L1 has this decision already")
   return { proposal, approvers: ballots.map(({ validator }) => validator) }
 })
 
@@ -99,9 +99,9 @@ const sendApprovals = Effect.fnUntraced(function*(sender: Sender, files: Readonl
 const findExecuted = Effect.fnUntraced(function*(rollup: RollupFiles, file: string): L1Step<Decided> {
   const proposal = yield* readSafeFile(file)
   const registry = yield* readRegistry(rollup)
-  const standing = yield* readProgress(registry, proposal, "governor")
-  if (standing.is === "void") return yield* refuse(standing.reason)
-  if (standing.is === "decided") return { proposal, approvers: [] }
+  const decisionState = yield* readProgress(registry, proposal, "governor")
+  if (decisionState.is === "void") return yield* refuse(decisionState.reason)
+  if (decisionState.is === "decided") return { proposal, approvers: [] }
   const executor = executorOf(registry, proposal)
   return yield* refuse(`L1 does not show this decision. Run this again once ${executor} has executed ${file}`)
 })

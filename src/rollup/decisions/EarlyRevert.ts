@@ -13,7 +13,7 @@ import { can } from "../../domain/contracts/Revision.ts"
 import { zeroAddress } from "../../domain/Hash.ts"
 import { plannedWait } from "../../domain/source/PlannedWait.ts"
 import { spanText } from "../../domain/SpanText.ts"
-import type { Progress, Registry } from "./Progress.ts"
+import type { Progress, Registry } from "./DecisionProgress.ts"
 import { type DecisionRefused, type EarlyRevert, refuse, timeOf } from "./Proposal.ts"
 
 /** What L1 says of the unsettled checkpoints. Times are L1's, in seconds, and 0 if there is none. */

@@ -4,7 +4,7 @@
 import { type PublicClient, size } from "viem"
 import { accountText, readAccountKind, unusedWarning } from "../../chains/l1/contracts/Governance.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
-import type { Registry } from "./Progress.ts"
+import type { Registry } from "./DecisionProgress.ts"
 import { type AnyProposal, type RoleChange, timeOf } from "./Proposal.ts"
 import { governorCallOf, safeTxHashOf, targetOf } from "./SafeFile.ts"
 import type { Lines } from "./SuccessorReview.ts"

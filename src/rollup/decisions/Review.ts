@@ -24,7 +24,7 @@ import {
   shortKey,
   timeOf
 } from "./Proposal.ts"
-import { readRegistry, readProgress, type Registry } from "./Progress.ts"
+import { readRegistry, readProgress, type Registry } from "./DecisionProgress.ts"
 import { describeSuccessor, type Lines, type Review, type ReviewFailed, spanOf } from "./SuccessorReview.ts"
 import { describeSwitchOff, objectionsTo } from "./SwitchOff.ts"
 
@@ -121,9 +121,9 @@ export const reviewProposal = Effect.fnUntraced(
     const registry = yield* readRegistry(reviewer)
     const { publicKeys } = registry.validators
     const by = validator === undefined && registry.governor !== zeroAddress ? "governor" : "validators"
-    const standing = yield* readProgress(registry, proposal, by)
-    if (standing.is === "void") return yield* refuse(standing.reason)
-    if (standing.is === "decided") return yield* refuse("L1 has this decision already, so there is nothing to approve")
+    const decisionState = yield* readProgress(registry, proposal, by)
+    if (decisionState.is === "void") return yield* refuse(decisionState.reason)
+    if (decisionState.is === "decided") return yield* refuse("L1 has this decision already, so there is nothing to approve")
     if (validator !== undefined && !publicKeys.includes(validator)) {
       return yield* refuse(
         `your key ${shortKey(validator)} is not an active validator, and only those approve. Check --key-file`

@@ -17,7 +17,7 @@ import { readRollupFile } from "../config/readRollupFile.ts"
 import { recordedBeside } from "./Journal.ts"
 import { type Created, type DecisionOf, type DecisionRefused, keysOf, refuse } from "./Proposal.ts"
 import { replaceJoinFile } from "./ReplacedFiles.ts"
-import type { Sender } from "./Sending.ts"
+import type { Sender } from "./DecisionTransactions.ts"
 
 export interface RollupFiles {
   readonly url: string

@@ -9,7 +9,7 @@ import { verifierIn, verifiersIn } from "../../chains/l1/contracts/Successors.ts
 import { type L1Client, readL1 } from "../../chains/l1/L1Client.ts"
 import { explainRevivals, type Revival, revivalCure } from "../../domain/contracts/Revival.ts"
 import { type Address, zeroAddress } from "../../domain/Hash.ts"
-import type { Registry } from "./Progress.ts"
+import type { Registry } from "./DecisionProgress.ts"
 import { type Decision, type DecisionOf, refuse } from "./Proposal.ts"
 import type { L1Step } from "./RollupFiles.ts"
 import { keysIn, type Lines, type Review, spanOf } from "./SuccessorReview.ts"

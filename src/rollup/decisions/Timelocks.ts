@@ -13,7 +13,7 @@ import { dirname, relative } from "node:path"
 import { keccak256, stringToHex } from "viem"
 import { Address, zeroAddress } from "../../domain/Hash.ts"
 import { readConfigurationFile, writeJson } from "../../platform/config/ConfigurationFile.ts"
-import type { Registry } from "./Progress.ts"
+import type { Registry } from "./DecisionProgress.ts"
 import { type AnyProposal, encodeProposal } from "./Proposal.ts"
 import { beside, type FileStep, type RollupFiles } from "./RollupFiles.ts"
 

@@ -13,7 +13,7 @@ import { type L1Client, l1Reader, readL1 } from "../../chains/l1/L1Client.ts"
 import { readAt, readOne, vaultGetters } from "../../chains/l1/contracts/Getters.ts"
 import { ether } from "../../domain/Ether.ts"
 import { type Address, type HexBytes, toAddress, zeroAddress } from "../../domain/Hash.ts"
-import { type Sender, sendUnlessDone } from "./Sending.ts"
+import { type Sender, sendUnlessDone } from "./DecisionTransactions.ts"
 
 export const windDownSource: Effect.Effect<ContractSource, ContractsDoNotCompile> = Effect.runSync(
   Effect.cached(compileSource("lignum/contracts/src/WindDown.sol"))
@@ -70,8 +70,8 @@ export const payOut = Effect.fnUntraced(
     // The vault does not tell which redundancy shares have expired, so the sweep is tried. Providers try it at a base fee
     // of zero, at which the fund refunds nothing.
     const isSwept = Effect.fnUntraced(function*(blockNumber: bigint): Effect.fn.Return<boolean, L1StepFailed, L1Client> {
-      const trial = { contracts: [credit, sweep, credit], deployless: true, allowFailure: false, blockNumber } as const
-      const [before, , after] = yield* onL1Step(step, () => client.multicall(trial))
+      const simulation = { contracts: [credit, sweep, credit], deployless: true, allowFailure: false, blockNumber } as const
+      const [before, , after] = yield* onL1Step(step, () => client.multicall(simulation))
       return before === after && (yield* readUnearned(sender)).fund === 0n
     })
     yield* sendUnlessDone(sender, { step, call: { to: contract, data: encodeFunctionData(sweep) }, isDone: isSwept })

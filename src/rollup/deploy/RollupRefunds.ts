@@ -5,7 +5,7 @@
  * takes these rules from a measurement, and every later command takes them from L1.
  */
 import { Effect, Struct } from "effect"
-import { presentFork } from "../../chains/l1/PresentFork.ts"
+import { presentFork } from "../../chains/l1/gas/PresentFork.ts"
 import { type MarketRules, refundFigures } from "../../domain/contracts/MarketRules.ts"
 import { L1Fork } from "../../domain/fees/ForkGas.ts"
 import { bookingGasIn, hasBookings, statedGas } from "../../domain/fees/ReceiptGas.ts"

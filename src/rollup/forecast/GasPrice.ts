@@ -5,7 +5,7 @@
  * for the first one.
  */
 import { Effect } from "effect"
-import { assumedFork, type PresentFork, presentFork } from "../../chains/l1/PresentFork.ts"
+import { assumedFork, type PresentFork, presentFork } from "../../chains/l1/gas/PresentFork.ts"
 import { limitsOf } from "../../chains/l1/account/Bidding.ts"
 import { marketOf } from "../../chains/l1/account/L1Account.ts"
 import { readL1, withL1Client } from "../../chains/l1/L1Client.ts"

@@ -7,7 +7,7 @@ import type { HttpClient } from "effect/http"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
-import { type Difference, differences } from "../../domain/source/Standing.ts"
+import { type Difference, differences } from "../../domain/source/SyncStatus.ts"
 
 /** Undefined if the validator does not answer with a batch of that number. */
 export const askBatch = (url: string, number: number): Effect.Effect<Batch | undefined, never, HttpClient.HttpClient> =>

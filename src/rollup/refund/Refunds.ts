@@ -10,14 +10,14 @@ import { isMeasured } from "../../domain/fees/CallGas.ts"
 import { amsterdamDayOn, forkGas, type L1Fork } from "../../domain/fees/ForkGas.ts"
 import { expectedGas, gasOfUpdate, type GasTerms, statedGas, type UpdateGas } from "../../domain/fees/ReceiptGas.ts"
 import { withProofGas, withUnrefundedCredits } from "../../domain/fees/ReceiptGas.ts"
-import type { Trial } from "../../domain/fees/RefundCover.ts"
+import type { GasSimulation } from "../../domain/fees/RefundCover.ts"
 import { refundFor } from "../../domain/fees/RefundSizing.ts"
 import { gasCap } from "../../domain/outbox/TransactionSize.ts"
-import { measureGas } from "./GasTrial.ts"
+import { measureGas } from "./GasSimulation.ts"
 import { statedGasWarning } from "./StatedGas.ts"
-import type { TrialOptions } from "./TrialRollup.ts"
+import type { SimulationOptions } from "./SimulatedRollup.ts"
 
-export interface RefundOptions extends TrialOptions, Pick<GasTerms, "gas" | "verifierGas"> {
+export interface RefundOptions extends SimulationOptions, Pick<GasTerms, "gas" | "verifierGas"> {
   /** The proof systems, in the order of the verifiers. */
   readonly systems: ReadonlyArray<SystemLimits>
   readonly checkpointInterval: number
@@ -68,8 +68,8 @@ const gasOnL1 = Effect.fnUntraced(function*(
   return gas
 })
 
-/** The trial for a deployed rollup, with the rules that are in office. */
-export const trialOf = (options: TrialOptions): Trial => (facts, { system, verifierGas = { update: 0 } }) => {
+/** The simulation for a deployed rollup, with the rules that are in office. */
+export const simulationOf = (options: SimulationOptions): GasSimulation => (facts, { system, verifierGas = { update: 0 } }) => {
   const { fork, rules, checkpointInterval = rules.updateBlocks } = facts
   const parameters = new ProtocolParameters({ ...options.parameters, market: rules })
   const measuring = gasOnL1({ ...options, checkpointInterval, parameters, systems: [system], verifierGas }, system, fork)

@@ -6,7 +6,7 @@
  * blocks that the ledger no longer has. No number of confirmations excludes that, so the follower waits for finality.
  */
 import { Effect, Option, Queue, Stream } from "effect"
-import { untilAnswered } from "../../chains/l1/Waiting.ts"
+import { untilAnswered } from "../../chains/l1/AwaitL1.ts"
 import { L1 } from "../../chains/l1/L1.ts"
 import type { SeenRevert } from "../../chains/l1/RollupState.ts"
 import { finalGeneration } from "../../chains/l1/view/FinalReverts.ts"

@@ -8,7 +8,7 @@ import { cappedGas, sumOf } from "../../domain/Amount.ts"
 import type { Bytes32 } from "../../domain/Hash.ts"
 import type { SourceBlock, SourceRules } from "../../domain/source/SourceChain.ts"
 import { retry } from "../../platform/telemetry/Retry.ts"
-import { notFinal } from "./Finality.ts"
+import { notFinal } from "./SourceFinality.ts"
 import type { Call } from "./JsonRpc.ts"
 import { behind, type NamedFinal, pruned, restarted, type Source, type SourceFault } from "./Source.ts"
 

@@ -10,7 +10,7 @@ import { ExternalSort } from "../../platform/files/ExternalSort.ts"
 import { askRawBlock } from "./ByHash.ts"
 import { askWitness, partLists, type WitnessPieces, wrongWitness } from "./ExecutionWitness.ts"
 import type { Call } from "./JsonRpc.ts"
-import { Overlap } from "./Overlap.ts"
+import { Overlap } from "./Concurrency.ts"
 import { type Source, type SourceFault, unstorable } from "./Source.ts"
 
 type Text = Stream.Stream<string, SourceFault>

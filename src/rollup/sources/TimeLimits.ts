@@ -8,7 +8,7 @@
  * A first attempt gets 15 seconds, or 5 minutes for a witness.
  */
 import { Duration, Effect } from "effect"
-import { unlessStalled } from "../../platform/time/Stall.ts"
+import { unlessStalled } from "../../platform/time/ProgressLimit.ts"
 
 const growth = 4
 const mostRemembered = 1_000

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import type { GasSchedule } from "../../domain/source/Surcharge.ts"
 import type { Traffic } from "../../domain/source/Traffic.ts"
 import { day } from "../../domain/SpanText.ts"
-import { waitingFor } from "../../platform/telemetry/Waiting.ts"
+import { waitingFor } from "../../platform/telemetry/NamedWaits.ts"
 import { metered } from "./Metered.ts"
 import { behind, down, type Source, type SourceFault } from "./Source.ts"
 

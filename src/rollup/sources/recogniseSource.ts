@@ -4,7 +4,7 @@
 import { Effect, type FileSystem, Schema, type Scope } from "effect"
 import { SourceRules } from "../../domain/source/SourceChain.ts"
 import type { ConfigurationUnusable } from "../../platform/config/ConfigurationFile.ts"
-import { waitingFor } from "../../platform/telemetry/Waiting.ts"
+import { waitingFor } from "../../platform/telemetry/NamedWaits.ts"
 import { openSource } from "./openSource.ts"
 
 /** The section `source` of `rollup.json`. */

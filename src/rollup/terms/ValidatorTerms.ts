@@ -6,7 +6,7 @@ import type { HttpClient } from "effect/http"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { Batch } from "../../domain/source/Batch.ts"
-import { Offer, termsIn } from "../../domain/source/Offer.ts"
+import { Offer, termsIn } from "../../domain/source/OfferedCheckpoints.ts"
 import { sharedBy, type TermChanges } from "../../domain/source/Terms.ts"
 
 const Stated = Schema.Struct(Struct.pick(Offer.fields, ["laterTerms", "newest", "terms"]))

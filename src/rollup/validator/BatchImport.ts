@@ -114,7 +114,7 @@ const choose = Effect.fnUntraced(function*(parts: ImportParts): Asking<Array.Non
 export const importBatches = Effect.fnUntraced(function*(parts: ImportParts): Effect.fn.Return<void, StoreFault> {
   const { follower, old, store, terms } = parts
   const { behind } = yield* follower.present
-  if (store.standing.confirmed.header.number >= Math.max(behind.number, 1)) return
+  if (store.syncStatus.confirmed.header.number >= Math.max(behind.number, 1)) return
   const chain = yield* retryForever(choose(parts), { what: `import the batches of ${old.path}`, pause: "5 seconds" })
   if (typeof chain === "string") {
     return yield* Effect.logWarning(

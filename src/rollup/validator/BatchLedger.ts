@@ -31,7 +31,7 @@ const unavailable = (number: number) => ({ message }: Refusal): LedgerUnavailabl
 /** A refusal sends a prover to another ledger. Silence, or the batches of a fork, would keep it here. */
 const checkServed = (store: BatchStore, number: number): Effect.Effect<void, Refusal> =>
   Effect.suspend(() => {
-    const { contradicted, oldest } = store.standing
+    const { contradicted, oldest } = store.syncStatus
     if (contradicted !== undefined) return refuse(`L1 has a checkpoint of another batch ${contradicted} than this ledger`)
     return number < oldest ? refuse(`this ledger begins at batch ${oldest}`) : Effect.void
   })
@@ -49,7 +49,7 @@ const witnessOf = Effect.fnUntraced(function*(
   yield* checkServed(store, number - 1)
   yield* maker.refuseDropped(number)
   const [parent, batch] = yield* store.at(number - 1, number)
-  if (parent === undefined || batch === undefined) return yield* refuse(`the newest batch is ${store.standing.newest.header.number}`)
+  if (parent === undefined || batch === undefined) return yield* refuse(`the newest batch is ${store.syncStatus.newest.header.number}`)
   const file = yield* store.fileOf(number)
   if (file === undefined && witnesses !== undefined) return yield* refuse("the chain's node has not given its witness")
   const data = { source: kind, from: batch.from ?? parent.height + 1, to: batch.height }

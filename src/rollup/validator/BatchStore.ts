@@ -9,7 +9,7 @@ import { SqlClient, type SqlError } from "effect/sql"
 import type { BlockRef } from "../../domain/Block.ts"
 import { CertifiedCheckpoint, type Checkpoint } from "../../domain/Checkpoint.ts"
 import { Batch } from "../../domain/source/Batch.ts"
-import type { Standing } from "../../domain/source/Standing.ts"
+import type { SyncStatus } from "../../domain/source/SyncStatus.ts"
 import { TermChanges } from "../../domain/source/Terms.ts"
 import { changedTerms } from "../deploy/SourceTerms.ts"
 import type { Reached } from "../ledger/ChainStream.ts"
@@ -51,7 +51,7 @@ export class BatchStore {
   readonly made = Effect.runSync(SubscriptionRef.make<Reached>({ number: 0, kept: [] }))
   readonly registered = Effect.runSync(SubscriptionRef.make<Reached>({ number: 0, kept: [] }))
   /** Another object after each change. */
-  standing: Standing
+  syncStatus: SyncStatus
   /** The changes of terms that the batches were computed with. */
   changes: TermChanges = []
   readonly #sql: SqlClient.SqlClient
@@ -61,7 +61,7 @@ export class BatchStore {
   private constructor(sql: SqlClient.SqlClient, genesis: Batch) {
     this.#sql = sql
     this.genesis = genesis
-    this.standing = { oldest: 0, newest: genesis, confirmed: genesis, contradicted: undefined, restarted: undefined }
+    this.syncStatus = { oldest: 0, newest: genesis, confirmed: genesis, contradicted: undefined, restarted: undefined }
   }
 
   /** @param given all that the headers depended on at first. A database of other terms is refused. */
@@ -78,7 +78,7 @@ export class BatchStore {
     if (known === undefined) yield* Effect.andThen(store.put([genesis]), sql`INSERT INTO terms VALUES (${terms.encode(given)})`)
     store.changes = (yield* termChanges.read(sql`SELECT json FROM term_changes`))[0] ?? []
     yield* store.#change(Effect.void)
-    yield* advance(store.made, 0, store.standing.newest.header.number)
+    yield* advance(store.made, 0, store.syncStatus.newest.header.number)
     const [head] = yield* sql<{ number: number }>`SELECT number FROM checkpoint WHERE live ORDER BY number DESC LIMIT 1`
     yield* advance(store.registered, 0, head?.number ?? 0)
     return store
@@ -90,7 +90,7 @@ export class BatchStore {
   }
 
   batchesFrom(number: number): Stored<ReadonlyArray<Batch>> {
-    const first = Math.max(number, this.standing.oldest)
+    const first = Math.max(number, this.syncStatus.oldest)
     return batches.read(this.#sql`SELECT json FROM batch WHERE number >= ${first} ORDER BY number LIMIT ${pageSize}`)
   }
 
@@ -122,7 +122,7 @@ export class BatchStore {
     this: BatchStore,
     { from, header: { number, parentHash } }: Batch
   ): Effect.fn.Return<number | undefined, StoreFault> {
-    const { confirmed, contradicted = Infinity } = this.standing
+    const { confirmed, contradicted = Infinity } = this.syncStatus
     const [parent] = yield* this.at(number - 1)
     const isLinked = parent?.header.hash === parentHash
     if (from === undefined) return isLinked ? number - 1 : undefined
@@ -146,7 +146,7 @@ export class BatchStore {
     const row = { number: 0, hash: this.genesis.header.hash, json: batches.encode(this.genesis) }
     const refill = older === undefined ? this.#sql`INSERT INTO batch ${this.#sql.insert(row)}` : Effect.void
     yield* this.#change(Effect.all([also, this.#setAside(kept), refill]))
-    const { number } = this.standing.newest.header
+    const { number } = this.syncStatus.newest.header
     yield* advance(this.made, number, number)
   })
 
@@ -160,7 +160,7 @@ export class BatchStore {
   readonly restoreRegistered = Effect.fnUntraced(function*(this: BatchStore): Effect.fn.Return<boolean, StoreFault> {
     const [last] = yield* this.#sql<{ hash: string }>`
       SELECT r.hash FROM checkpoint c CROSS JOIN replaced r ON r.hash = c.hash
-      WHERE c.live AND c.number > ${this.standing.confirmed.header.number} ORDER BY c.number DESC LIMIT 1`
+      WHERE c.live AND c.number > ${this.syncStatus.confirmed.header.number} ORDER BY c.number DESC LIMIT 1`
     return last !== undefined && (yield* this.restore(last.hash))
   })
 
@@ -319,13 +319,13 @@ export class BatchStore {
 
   #change(write: Stored<unknown>): Stored<void> {
     return this.#sql.withTransaction(Effect.andThen(write, this.#compare())).pipe(
-      Effect.map((standing) => void (this.standing = standing)),
+      Effect.map((syncStatus) => void (this.syncStatus = syncStatus)),
       Effect.uninterruptible,
       this.#writer.withPermit
     )
   }
 
-  readonly #compare = Effect.fnUntraced(function*(this: BatchStore): Effect.fn.Return<Standing, StoreFault> {
+  readonly #compare = Effect.fnUntraced(function*(this: BatchStore): Effect.fn.Return<SyncStatus, StoreFault> {
     const sql = this.#sql
     const [oldest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number LIMIT 1`)
     const [newest] = yield* batches.read(sql`SELECT json FROM batch ORDER BY number DESC LIMIT 1`)

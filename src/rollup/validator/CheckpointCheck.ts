@@ -7,7 +7,7 @@
 import { Effect } from "effect"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
 import type { Checkpoint } from "../../domain/Checkpoint.ts"
-import { differences, explainDifferences, restartedAt } from "../../domain/source/Standing.ts"
+import { differences, explainDifferences, restartedAt } from "../../domain/source/SyncStatus.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 
@@ -33,8 +33,8 @@ export class CheckpointCheck {
     this: CheckpointCheck,
     { behind, beyond, tip }: Rollup
   ): Effect.fn.Return<Finding | undefined, StoreFault> {
-    const { standing } = this.#store
-    const isCompared = (number: number) => restartedAt(standing) <= number && number <= standing.confirmed.header.number
+    const { syncStatus } = this.#store
+    const isCompared = (number: number) => restartedAt(syncStatus) <= number && number <= syncStatus.confirmed.header.number
     const [settled] = isCompared(tip.number) ? yield* this.#store.at(tip.number) : []
     if (settled !== undefined && settled.header.hash !== tip.hash) {
       const reason = explainDifferences([{ field: "blockHash", onL1: tip.hash, own: settled.header.hash }])

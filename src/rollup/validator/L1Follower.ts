@@ -5,7 +5,7 @@
  * protection has compared its certificates with the signing record.
  */
 import { Effect, Semaphore, Stream } from "effect"
-import type { L1Event } from "../../chains/l1/Events.ts"
+import type { L1Event } from "../../chains/l1/logs/Events.ts"
 import type { Rollup, RollupView } from "../../chains/l1/RollupView.ts"
 import { QuorumCertificate } from "../../domain/Checkpoint.ts"
 import { retryForever } from "../../platform/telemetry/Retry.ts"

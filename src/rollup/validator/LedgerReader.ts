@@ -11,7 +11,7 @@ import type { Anchor, Batch } from "../../domain/source/Batch.ts"
 import { type LedgerFacts, nextOnL1 } from "../../domain/source/Making.ts"
 import { planRestart, type RestartPlan, whyIgnored } from "../../domain/source/Restart.ts"
 import type { Restart } from "../../domain/source/SourceChain.ts"
-import { explainDifferences, restartedAt, shortfalls } from "../../domain/source/Standing.ts"
+import { explainDifferences, restartedAt, shortfalls } from "../../domain/source/SyncStatus.ts"
 import { observeIfWatched } from "../../platform/telemetry/Alarms.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
 import { CheckpointCheck } from "./CheckpointCheck.ts"
@@ -47,21 +47,21 @@ export class LedgerReader {
 
   readonly facts = Effect.fnUntraced(function*(this: LedgerReader, rollup: Rollup): Step<LedgerFacts> {
     const { store } = this.#parts
-    const { standing } = store
-    const inputs = [standing, headOf(rollup).id, rollup.tip.hash, rollup.predecessors]
+    const { syncStatus } = store
+    const inputs = [syncStatus, headOf(rollup).id, rollup.tip.hash, rollup.predecessors]
     if (isKept(this.#facts, inputs)) return this.#facts.value
     const numbers = { head: headOf(rollup).number, tip: rollup.tip.number }
     const [own] = yield* store.at(numbers.tip)
     const settled = own?.header.hash === rollup.tip.hash ? own : undefined
-    const isLater = settled !== undefined && numbers.tip > standing.confirmed.header.number
-    const fixed = isLater ? settled : standing.confirmed
+    const isLater = settled !== undefined && numbers.tip > syncStatus.confirmed.header.number
+    const fixed = isLater ? settled : syncStatus.confirmed
     const value: LedgerFacts = {
       ...numbers,
-      standing,
+      syncStatus,
       fixed,
       hasOtherTip: own !== settled,
-      unmatched: this.#parts.closeOnPause ? yield* store.liveAfter(standing.confirmed.header.number) : undefined,
-      looseCut: yield* store.cutAfter(Math.max(numbers.tip, standing.confirmed.header.number)),
+      unmatched: this.#parts.closeOnPause ? yield* store.liveAfter(syncStatus.confirmed.header.number) : undefined,
+      looseCut: yield* store.cutAfter(Math.max(numbers.tip, syncStatus.confirmed.header.number)),
       shortfall: settled && (yield* this.#shortfallOf(settled, rollup)),
       restart: yield* this.#planRestart(rollup, fixed.header.number, nextOnL1(numbers))
     }
@@ -82,7 +82,7 @@ export class LedgerReader {
     settled: Batch,
     rollup: Rollup
   ): Step<string | undefined> {
-    const inputs = [rollup.predecessors, restartedAt(this.#parts.store.standing)]
+    const inputs = [rollup.predecessors, restartedAt(this.#parts.store.syncStatus)]
     if (rollup.predecessors === 0) return undefined
     if (isKept(this.#shortfall, inputs)) return this.#shortfall.value
     // A provider's failure must not stop the batches. The next change of the facts asks again.
@@ -105,7 +105,7 @@ export class LedgerReader {
       flag,
       fixed,
       next,
-      standing: store.standing,
+      syncStatus: store.syncStatus,
       stored: around.find(({ header }) => header.number === flag?.batch),
       storedParent: around.find(({ header }) => header.number !== flag?.batch),
       parentOnL1: flag && (yield* this.#onL1(rollup, flag.batch - 1))

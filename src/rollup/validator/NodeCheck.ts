@@ -36,7 +36,7 @@ export const compareWithNode = (source: Source, final: number, batch: Batch): Ef
  */
 export const whyOtherChain = Effect.fnUntraced(function*(
   source: Source,
-  { genesis, standing: { restarted } }: BatchStore
+  { genesis, syncStatus: { restarted } }: BatchStore
 ): Effect.fn.Return<string | undefined, SourceFault> {
   const final = yield* source.finalHeight
   for (const batch of restarted === undefined ? [genesis] : [genesis, restarted]) {
@@ -52,8 +52,8 @@ export const firstDropped = Effect.fnUntraced(function*(
   from: number
 ): Effect.fn.Return<number | undefined, SourceFault | StoreFault> {
   const final = yield* source.finalHeight
-  let high: number = store.standing.newest.header.number
-  let low = Math.min(Math.max(from, store.standing.oldest), high)
+  let high: number = store.syncStatus.newest.header.number
+  let low = Math.min(Math.max(from, store.syncStatus.oldest), high)
   let first: number | undefined
   while (low <= high) {
     const middle = Math.floor((low + high) / 2)

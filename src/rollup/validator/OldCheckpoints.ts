@@ -36,7 +36,7 @@ export class OldCheckpoints {
     const { genesis, l1, store } = this.#parts
     /** The oldest stored checkpoint, if the store lacks the one before it. */
     const findGap = Effect.gen(function*() {
-      const first = yield* store.liveAfter(store.standing.confirmed.header.number)
+      const first = yield* store.liveAfter(store.syncStatus.confirmed.header.number)
       return first === undefined || first.parent === genesis || (yield* store.isLive(first.parent)) ? undefined : first
     })
     if ((yield* uptime) < this.#triedAt + pause) return

@@ -9,7 +9,7 @@ import type { HttpClient } from "effect/http"
 import type { Rollup } from "../../chains/l1/RollupView.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
 import type { Batch } from "../../domain/source/Batch.ts"
-import type { Cut } from "../../domain/source/Offer.ts"
+import type { Cut } from "../../domain/source/OfferedCheckpoints.ts"
 import * as Pause from "../../domain/source/Pause.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import type { BatchMaker } from "./BatchMaker.ts"
@@ -93,7 +93,7 @@ export class PauseWatch {
     const now = yield* uptime
     const head = headOf(rollup).number
     const pace = paceAfter(head)
-    const { newest } = store.standing
+    const { newest } = store.syncStatus
     const final = maker.finalHeight
     const usual = newest.header.number - newest.header.number % pace.checkpointInterval
     const [covered = newest] = yield* store.at(Math.max(head, usual))
@@ -134,7 +134,7 @@ export class PauseWatch {
   #lowestCut(): Effect.Effect<number> {
     return Effect.map(uptime, (now) => {
       const { maker, store } = this.#parts
-      const { header: { number: closed }, height } = store.standing.newest
+      const { header: { number: closed }, height } = store.syncStatus.newest
       const isOpen = maker.finalHeight > height
       if (isOpen && this.#opened?.number !== closed + 1) this.#opened = { number: closed + 1, at: now }
       const openFor = isOpen ? now - this.#opened!.at : undefined

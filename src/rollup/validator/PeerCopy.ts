@@ -95,7 +95,7 @@ export const copyFromPeers = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, StoreFault, HttpClient.HttpClient> {
   const { peers, store } = parts
   const head = headOf(rollup)
-  const first = Math.max(store.standing.confirmed.header.number + 1, rollup.behind.number - keptBatches)
+  const first = Math.max(store.syncStatus.confirmed.header.number + 1, rollup.behind.number - keptBatches)
   if (first > head.number) return
   for (const peer of peers()) {
     const { host } = new URL(peer)

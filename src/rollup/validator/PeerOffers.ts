@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import type { HttpClient } from "effect/http"
 import { askJson } from "../../chains/ledger/RemoteLedger.ts"
-import { Offer } from "../../domain/source/Offer.ts"
+import { Offer } from "../../domain/source/OfferedCheckpoints.ts"
 
 /** Leaves out those that give no answer in time. */
 export const askOffers = (

@@ -49,7 +49,7 @@ export class Reporter {
   readonly report = ({ checkpointed, settled }: ReportQuestion): Effect.Effect<ValidatorReport, StoreFault> =>
     Effect.gen({ self: this }, function*() {
       const { store, times } = this.#parts
-      const { newest } = store.standing
+      const { newest } = store.syncStatus
       const height = yield* this.#firstAfter(settled)
       const finalAt = height === undefined ? undefined : yield* this.#finalAt(height)
       const lastFinalAt = times.heights && (yield* times.finalAt(times.heights.final))
@@ -75,7 +75,7 @@ export class Reporter {
   /** A batch may have a block that came after the last look, and the node may have gone down before the next one. */
   readonly #finalAt = Effect.fnUntraced(function*(this: Reporter, height: number): Effect.fn.Return<number | undefined, StoreFault> {
     const { store, times } = this.#parts
-    const { header, height: batched } = store.standing.newest
+    const { header, height: batched } = store.syncStatus.newest
     const noted = yield* times.finalAt(height)
     if (noted !== undefined || height > batched) return noted
     const lastLook = yield* times.lastLook

@@ -23,7 +23,7 @@ export type LagReading = Effect.Effect<number, SourceFault | StoreFault>
 export const measureLag = ({ blockTimeAfter, source, store, tip }: LagParts): LagReading =>
   Effect.gen(function*() {
     const final = inSeconds(yield* Effect.flatMap(source.finalHeight, source.header ?? source.block))
-    const { newest, oldest } = store.standing
+    const { newest, oldest } = store.syncStatus
     const [missing] = source.witness === undefined ? [] : yield* store.withoutFileAfter(Math.max(yield* tip, oldest))
     const [unserved] = missing === undefined ? [] : yield* store.at(missing)
     const allowance = unserved === undefined ? Duration.toMillis(blockTimeAfter(newest.header.number)) : 0

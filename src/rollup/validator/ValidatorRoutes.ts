@@ -4,7 +4,7 @@
 import { Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerRequest } from "effect/http"
 import { Batch } from "../../domain/source/Batch.ts"
-import { Offer, Signed } from "../../domain/source/Offer.ts"
+import { Offer, Signed } from "../../domain/source/OfferedCheckpoints.ts"
 import { ValidatorReport } from "../../domain/source/ValidatorReport.ts"
 import { answer, encoderOf, withNumber } from "../../platform/net/JsonAnswers.ts"
 import type { BatchStore } from "./BatchStore.ts"

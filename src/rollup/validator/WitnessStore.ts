@@ -25,7 +25,7 @@ import { Wakeup } from "../../platform/time/Wakeup.ts"
 import { headOf } from "../../chains/l1/view/Head.ts"
 import type { StoredBytes } from "../ledger/LedgerServer.ts"
 import { isDiskFull, type WitnessFolder } from "../ledger/WitnessFolder.ts"
-import { Overlap } from "../sources/Overlap.ts"
+import { Overlap } from "../sources/Concurrency.ts"
 import { forked, type Source, type SourceFault } from "../sources/Source.ts"
 import type { BatchMaker } from "./BatchMaker.ts"
 import type { BatchStore, StoreFault } from "./BatchStore.ts"
@@ -103,7 +103,7 @@ export class WitnessStore {
     const { present, store } = this.#parts
     yield* this.#follow(yield* present)
     yield* this.#inspect()
-    const missing = new Set(yield* store.withoutFileAfter(Math.max(this.#tip, store.standing.oldest)))
+    const missing = new Set(yield* store.withoutFileAfter(Math.max(this.#tip, store.syncStatus.oldest)))
     for (const number of missing) this.#suspects.delete(number)
     for (const number of this.#failed.keys()) if (!missing.delete(number)) this.#failed.delete(number)
     if (this.#failed.size === 0) yield* observeIfWatched("witnesses", undefined)

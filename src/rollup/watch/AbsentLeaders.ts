@@ -7,7 +7,7 @@
 import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { Address } from "../../domain/Hash.ts"
 import type { MissedRun } from "../../domain/settling/Leading.ts"
-import { type Events, only, sinceUpgrade } from "./Activity.ts"
+import { type Events, only, sinceUpgrade } from "./WindowActivity.ts"
 import type { WatchedState } from "./WatchedState.ts"
 
 /** The missed runs from which a prover is absent. If it shows no work at all, one is enough: a day may have no more. */

@@ -6,7 +6,7 @@ import type { MarketRules } from "../../domain/contracts/MarketRules.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { type Miss, missesAfter } from "../../domain/settling/Booking.ts"
 import { missedRunOf, nextLed } from "../../domain/settling/Leading.ts"
-import { type Events, sinceUpgrade } from "./Activity.ts"
+import { type Events, sinceUpgrade } from "./WindowActivity.ts"
 import type { Summary } from "./Status.ts"
 import type { WatchedState } from "./WatchedState.ts"
 
@@ -25,8 +25,8 @@ const missesIn = (events: Events): ReadonlyArray<Miss> => {
   return misses
 }
 
-export const bookedRunsIn = (events: Events, standing: WatchedState, rules: MarketRules): Summary["bookedRuns"] => {
-  const { line, proverCount, provers, tip } = standing
+export const bookedRunsIn = (events: Events, l1State: WatchedState, rules: MarketRules): Summary["bookedRuns"] => {
+  const { line, proverCount, provers, tip } = l1State
   if (line === undefined) return null
   // Among very many provers, only the first ones are known.
   const isRegistered = (prover: Address): boolean => provers.length < proverCount || provers.includes(prover)

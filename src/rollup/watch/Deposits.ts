@@ -9,11 +9,11 @@
  */
 import { Effect, Result } from "effect"
 import { scarceKinds } from "../../chains/l1/logs/Crowds.ts"
-import { type EventKind, LogsSkipped } from "../../chains/l1/Events.ts"
+import { type EventKind, LogsSkipped } from "../../chains/l1/logs/Events.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import type { LogSource } from "../../chains/l1/logs/Depth.ts"
 import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
-import { type Events, only } from "./Activity.ts"
+import { type Events, only } from "./WindowActivity.ts"
 
 export interface DepositSources extends Pick<LogSource, "events"> {
   /** The `Funded` events of the accounts that are known to pay. */

@@ -5,12 +5,12 @@
  * window, where a forward reading would fail or make thousands of requests.
  */
 import { Effect, Result } from "effect"
-import type { L1Event } from "../../chains/l1/Events.ts"
+import type { L1Event } from "../../chains/l1/logs/Events.ts"
 import type { L1Unavailable } from "../../chains/l1/L1.ts"
 import type { LogSource } from "../../chains/l1/logs/Depth.ts"
 import { readNewest } from "../../chains/l1/logs/Pages.ts"
 import { logsIncomplete } from "../../chains/l1/logs/ProvenPages.ts"
-import { afterEvent, startCount, type Tip, withStored } from "../../chains/l1/logs/Tally.ts"
+import { afterEvent, startCount, type Tip, withStored } from "../../chains/l1/logs/Completeness.ts"
 
 /** A day of Ethereum. */
 const windowBlocks = 7_200

@@ -11,7 +11,7 @@ import { urlsOf } from "../../chains/l1/Providers.ts"
 import * as RemoteLedger from "../../chains/ledger/RemoteLedger.ts"
 import { BlockNumber } from "../../domain/Amount.ts"
 import { type ReportQuestion, ValidatorReport } from "../../domain/source/ValidatorReport.ts"
-import type { Informant, Told } from "./Progress.ts"
+import type { Informant, Told } from "./OldestBlock.ts"
 import { millis, type WatchedState } from "./WatchedState.ts"
 
 export type AskReport<R = never> = (question: ReportQuestion) => Effect.Effect<ValidatorReport, unknown, R>
@@ -53,21 +53,21 @@ export class Informants {
 
   readonly ask = Effect.fnUntraced(function*(
     this: Informants,
-    standing: WatchedState,
+    l1State: WatchedState,
     { ledger, source, validators: listed = [] }: JoinFile
   ): Asking<Pick<Told, "ledgerWait" | "silentLedger" | "validators">> {
-    if (standing.tipHash !== this.#tip) {
-      this.#tip = standing.tipHash
+    if (l1State.tipHash !== this.#tip) {
+      this.#tip = l1State.tipHash
       this.#reports.clear()
       this.#nextMadeAt = undefined
     }
-    const question = { settled: standing.tip, checkpointed: standing.head.number }
+    const question = { settled: l1State.tip, checkpointed: l1State.head.number }
     const asking = (validator: Validator) => this.#askValidator(validator, question)
     this.#remote = new Map(listed.map(({ url }) => [url, this.#remote.get(url) ?? remote(url)]))
     const asked = this.#own === undefined ? this.#remote.values() : [this.#own]
     const validators = yield* Effect.forEach(asked, asking, { concurrency: "unbounded" })
     if (source !== undefined || ledger === undefined) return { validators }
-    const answers = yield* this.#askLedger(standing, ledger.url)
+    const answers = yield* this.#askLedger(l1State, ledger.url)
     const silentLedger = answers ? undefined : urlsOf(ledger.url).map((url) => new URL(url).host).join(" and ")
     const waited = this.#nextMadeAt && Math.max((yield* Clock.currentTimeMillis) - this.#nextMadeAt, 1)
     return { validators, silentLedger, ledgerWait: waited ?? (answers ? 0 : undefined) }

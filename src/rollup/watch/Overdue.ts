@@ -12,7 +12,7 @@ import { rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { pausedAfter } from "../../domain/source/Pause.ts"
 import { isOverdue } from "../../domain/source/PlannedWait.ts"
 import { excerpt } from "../../platform/errors/Excerpt.ts"
-import type { Informant } from "./Progress.ts"
+import type { Informant } from "./OldestBlock.ts"
 import { awaitsFinality } from "./Standstill.ts"
 import type { Progress, Summary } from "./Status.ts"
 import type { Reading } from "./Summary.ts"
@@ -93,7 +93,7 @@ const stopsBlocks = (condition: Condition, { stage }: Oldest): boolean => {
   return stage === "checkpointed" && (condition._tag === "FundRunningOut" || condition._tag === "FeesUnpaid")
 }
 
-const wasReverted = ({ standing }: Reading): boolean => standing.reverts > 0 && standing.floor === standing.tip
+const wasReverted = ({ l1State }: Reading): boolean => l1State.reverts > 0 && l1State.floor === l1State.tip
 
 function* l1Causes({ config, found, reading, summary }: Evidence, oldest: Oldest): Generator<Cause> {
   const { events, l1: { baseFeeWei } } = reading

@@ -9,7 +9,7 @@ import { validatorsAt } from "../../chains/l1/contracts/Getters.ts"
 import { readParameters } from "../../chains/l1/contracts/OfficeParameters.ts"
 import { L1Unavailable } from "../../chains/l1/L1.ts"
 import type { LogSource } from "../../chains/l1/logs/Depth.ts"
-import { makeOffice } from "../../chains/l1/Office.ts"
+import { makeOffice } from "../../chains/l1/office/Office.ts"
 import { Amount, ask } from "../../chains/l1/viem/Clients.ts"
 import { makeReading, paymentsBy } from "../../chains/l1/viem/Reading.ts"
 import { isDevelopmentChain } from "../../domain/DevelopmentChain.ts"
@@ -17,10 +17,10 @@ import { type Address, Bytes32, toAddress } from "../../domain/Hash.ts"
 import type { BlockRange } from "../../domain/outbox/Confirmation.ts"
 import { spanText } from "../../domain/SpanText.ts"
 import { Attempts } from "../../platform/telemetry/Retry.ts"
-import { only } from "./Activity.ts"
+import { only } from "./WindowActivity.ts"
 import { withDeposits } from "./Deposits.ts"
 import { advanceWithoutGap, emptyWindow, type EventWindow } from "./EventWindow.ts"
-import { type PayerEvidence, possiblePayers, presentPayer } from "./Payer.ts"
+import { type PayerEvidence, possiblePayers, presentPayer } from "./CurrentPayer.ts"
 import { lastRedundantProofAt } from "./Redundancy.ts"
 import { SuccessorWatch } from "./SuccessorWatch.ts"
 import { millis, readWatchedState, type WatchedState } from "./WatchedState.ts"
@@ -82,16 +82,16 @@ export class Reader {
     const l1 = { block: Number(head.number), time: yield* this.#timeAt(head), baseFeeWei: head.baseFeePerGas ?? 0n }
     const last = this.#last
     const isKnown = last?.hash === head.hash
-    const standing = isKnown ? last.standing : yield* this.#standingAt(head)
-    if (!isKnown || this.#logReads.areFailing) yield* this.#readEvents(l1.block, standing)
+    const l1State = isKnown ? last.l1State : yield* this.#l1StateAt(head)
+    if (!isKnown || this.#logReads.areFailing) yield* this.#readEvents(l1.block, l1State)
     yield* Effect.ignore(this.#sampleGas)
     return this.#last = {
       hash: head.hash,
       l1,
-      standing,
-      objections: isKnown ? last.objections : yield* ask("eth_call", () => this.#successor.read(standing, head.number)),
-      parameters: yield* this.#parametersAt(standing),
-      validatorKeys: yield* this.#validatorsAt(standing, head),
+      l1State,
+      objections: isKnown ? last.objections : yield* ask("eth_call", () => this.#successor.read(l1State, head.number)),
+      parameters: yield* this.#parametersAt(l1State),
+      validatorKeys: yield* this.#validatorsAt(l1State, head),
       events: this.#window.events,
       eventsUntil: this.#logReads.areFailing ? last?.eventsUntil ?? 0 : l1.time,
       lastRedundantProofAt: lastRedundantProofAt(this.#window.events, last?.lastRedundantProofAt),
@@ -116,7 +116,7 @@ export class Reader {
     })
   }
 
-  #standingAt({ number }: Head): Effect.Effect<WatchedState, L1Unavailable> {
+  #l1StateAt({ number }: Head): Effect.Effect<WatchedState, L1Unavailable> {
     const address = this.#join.registry
     const reason = `it has no contract at ${address}: join.json is of another deployment, or the provider is syncing`
     const code = Effect.option(ask("eth_getCode", () => this.#client.getCode({ address })))
@@ -132,14 +132,14 @@ export class Reader {
   #parametersAt({ stateUpdate, successor }: WatchedState): Effect.Effect<Reading["parameters"], L1Unavailable> {
     const { rollup, stateUpdate: first, vault } = this.#join
     const last = this.#last
-    if (last?.standing.stateUpdate === stateUpdate && last.parameters) return Effect.succeed(last.parameters)
+    if (last?.l1State.stateUpdate === stateUpdate && last.parameters) return Effect.succeed(last.parameters)
     if (stateUpdate === first && successor === null) return Effect.undefined
     return ask("eth_call", () => readParameters(this.#client, { stateUpdate, vault }, rollup.parameters))
   }
 
   #validatorsAt({ epoch }: WatchedState, { number }: Head): Effect.Effect<Reading["validatorKeys"], L1Unavailable> {
     if (!this.#options.readsValidators) return Effect.undefined
-    if (this.#last?.standing.epoch === epoch) return Effect.succeed(this.#last.validatorKeys)
+    if (this.#last?.l1State.epoch === epoch) return Effect.succeed(this.#last.validatorKeys)
     return ask("eth_call", async () => (await validatorsAt(this.#client, number, this.#join)).publicKeys)
   }
 

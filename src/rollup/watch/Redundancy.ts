@@ -1,7 +1,7 @@
 /**
  * Measures how many updates get a redundant proof (RW-4). Pure.
  */
-import { type Events, lastTimeOf, only, timeOf } from "./Activity.ts"
+import { type Events, lastTimeOf, only, timeOf } from "./WindowActivity.ts"
 import type { Redundancy } from "./Status.ts"
 
 /**

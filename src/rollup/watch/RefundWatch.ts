@@ -10,16 +10,16 @@ import { dirname, resolve } from "node:path"
 import type { PublicClient } from "viem"
 import type { JoinFile } from "../../chains/JoinFile.ts"
 import { buildContracts } from "../../chains/l1/contracts/ContractBuild.ts"
-import { readRefundFacts, type StatedVerifier } from "../../chains/l1/RefundGap.ts"
+import { readRefundFacts, type StatedVerifier } from "../../chains/l1/gas/RefundGap.ts"
 import type { L1Fork } from "../../domain/fees/ForkGas.ts"
-import { findGap, type FoundGap, type Trial } from "../../domain/fees/RefundCover.ts"
+import { findGap, type FoundGap, type GasSimulation } from "../../domain/fees/RefundCover.ts"
 import type { Address } from "../../domain/Hash.ts"
 import { decodeDocument, readDocument } from "../../platform/config/ConfigurationFile.ts"
 import type { Alarms } from "../../platform/telemetry/Alarms.ts"
 import { uptime } from "../../platform/time/Uptime.ts"
 import { readSystem } from "../../proofs/KeyFolder.ts"
 import { RollupFile } from "../config/RollupFile.ts"
-import { trialOf } from "../refund/Refunds.ts"
+import { simulationOf } from "../refund/Refunds.ts"
 
 const Stated = Schema.Struct(Struct.pick(RollupFile.fields, ["market", "proofSystems"]))
 
@@ -39,9 +39,9 @@ interface Watched {
   readonly config: string | undefined
 }
 
-const trialOn = ({ join: { chainId, rollup: { parameters } }, url }: Watched): Trial => (facts, verifier) =>
+const simulationOn = ({ join: { chainId, rollup: { parameters } }, url }: Watched): GasSimulation => (facts, verifier) =>
   buildContracts().pipe(
-    Effect.flatMap((contracts) => trialOf({ chainId, contracts, parameters, url })(facts, verifier)),
+    Effect.flatMap((contracts) => simulationOf({ chainId, contracts, parameters, url })(facts, verifier)),
     Effect.orElseSucceed(() => undefined),
     Effect.provide(NodeServices.layer)
   )
@@ -56,7 +56,7 @@ export const findLowRefund = (watched: Watched, before?: LowRefund): Finding =>
     const stated = config === undefined ? [] : yield* readStated(config)
     const facts = yield* readRefundFacts({ client, deployment: join, stated, checkpointInterval: join.rollup.checkpointInterval })
     if (facts === undefined) return undefined
-    const gap = yield* findGap(facts, trialOn(watched), before)
+    const gap = yield* findGap(facts, simulationOn(watched), before)
     return gap && { fork: facts.fork, ...gap }
   })
 

@@ -5,7 +5,7 @@ import type { ValidatorKey } from "../../domain/QuorumCertificate.ts"
 import { Array, Struct } from "effect"
 import type { RollupConfig } from "../../chains/JoinFile.ts"
 import { noObjections, type Objections } from "../../chains/l1/contracts/Objections.ts"
-import type { CheckpointRegistered } from "../../chains/l1/Events.ts"
+import type { CheckpointRegistered } from "../../chains/l1/logs/Events.ts"
 import { signalOne } from "../../domain/Block.ts"
 import { hasFund, rulesOf } from "../../domain/contracts/MarketRules.ts"
 import { depositGas } from "../../domain/fees/FundDeposit.ts"
@@ -13,11 +13,11 @@ import { zeroAddress } from "../../domain/Hash.ts"
 import { quorumOf } from "../../domain/QuorumCertificate.ts"
 import { day } from "../../domain/SpanText.ts"
 import { absentAmong, absentLeadersIn } from "./AbsentLeaders.ts"
-import { backlogIn, type Events, lastTimeOf, leftoversIn, only, proversIn, timeOf, total } from "./Activity.ts"
+import { backlogIn, type Events, lastTimeOf, leftoversIn, only, proversIn, timeOf, total } from "./WindowActivity.ts"
 import { bookedRunsIn } from "./BookedRuns.ts"
 import { growthOf } from "./Growth.ts"
-import type { Payer } from "./Payer.ts"
-import { progressOf, type Told } from "./Progress.ts"
+import type { Payer } from "./CurrentPayer.ts"
+import { progressOf, type Told } from "./OldestBlock.ts"
 import { redundancyIn } from "./Redundancy.ts"
 import type { WatchedState } from "./WatchedState.ts"
 import type { Deadlines, Runway, Settling, Summary } from "./Status.ts"
@@ -33,7 +33,7 @@ export interface Reading {
   readonly parameters?: RollupConfig["parameters"] | undefined
   readonly validatorKeys?: ReadonlyArray<ValidatorKey> | undefined
   readonly l1: Summary["l1"]
-  readonly standing: WatchedState
+  readonly l1State: WatchedState
   /** The window's events, which are complete up to the L1 time `eventsUntil`. */
   readonly events: Events
   readonly eventsUntil: number
@@ -47,16 +47,16 @@ export interface Reading {
 }
 
 /** The live checkpoints among the events, newest first. Following the parents leaves out the reverted ones. */
-const liveChain = ({ events, standing }: Reading): ReadonlyArray<CheckpointRegistered> => {
+const liveChain = ({ events, l1State }: Reading): ReadonlyArray<CheckpointRegistered> => {
   const known = new Map(only(events, "CheckpointRegistered").map((event) => [event.checkpoint.id, event]))
   const chain: Array<CheckpointRegistered> = []
-  for (let at = known.get(standing.headId); at !== undefined; at = known.get(at.checkpoint.parent)) chain.push(at)
+  for (let at = known.get(l1State.headId); at !== undefined; at = known.get(at.checkpoint.parent)) chain.push(at)
   return chain
 }
 
 /** The rules of `Turns.sol`. */
-const deadlinesOf = (standing: WatchedState, now: number): Deadlines | null => {
-  const { idleFallback, idleSince, proofDeadline, revertDueAt, turn, turnLength } = standing
+const deadlinesOf = (l1State: WatchedState, now: number): Deadlines | null => {
+  const { idleFallback, idleSince, proofDeadline, revertDueAt, turn, turnLength } = l1State
   if (idleSince === 0) return null
   const [raceEnd, deadlineAt] = [idleSince + idleFallback, idleSince + proofDeadline]
   // No update ends a turn, and new turns wait for the end of the one in which the last update came.
@@ -79,15 +79,15 @@ const usualDelayOf = (events: Events, chain: ReadonlyArray<CheckpointRegistered>
 }
 
 const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>, config: RollupConfig): Settling => {
-  const { events, l1, settledHeight, standing } = reading
-  const { hasVerifier, head, idleSince, reverts, tip, turn } = standing
-  const deadlines = deadlinesOf(standing, l1.time)
+  const { events, l1, settledHeight, l1State } = reading
+  const { hasVerifier, head, idleSince, reverts, tip, turn } = l1State
+  const deadlines = deadlinesOf(l1State, l1.time)
   const oldest = chain.findLast(({ checkpoint }) => checkpoint.number > tip)
   const waitsSince = Math.min(oldest === undefined ? head.registeredAt : timeOf(oldest), idleSince || Infinity)
   const inTurn = turn.isOn && l1.time < turn.endsAt
   return {
     phase: !hasVerifier ? "off" : deadlines === null ? "idle" : inTurn || l1.time >= deadlines.turnsAt ? "turn" : "race",
-    ...standing.isWoundDown === true && { isWoundDown: true },
+    ...l1State.isWoundDown === true && { isWoundDown: true },
     ...Boolean(rulesOf(config.parameters).leadTime) && { hasLedRuns: true },
     holder: inTurn ? turn.holder : null,
     settledBlock: tip,
@@ -97,7 +97,7 @@ const settlingOf = (reading: Reading, chain: ReadonlyArray<CheckpointRegistered>
     lastUpdateAt: lastTimeOf(only(events, "StateUpdated")),
     lag: head.number > tip ? l1.time - waitsSince : 0,
     isLagExact: head.number <= tip || oldest !== chain.at(-1),
-    growth: growthOf(leftoversIn(events, standing), head.number - tip, config),
+    growth: growthOf(leftoversIn(events, l1State), head.number - tip, config),
     usualDelay: usualDelayOf(events, chain),
     deadlines,
     reverts
@@ -181,7 +181,7 @@ const governanceOf = ({ governor, pendingGovernor, validatorCount }: WatchedStat
   quorum: quorumOf(validatorCount)
 })
 
-const pendingSuccessor = ({ l1, objections = noObjections, standing: { successor } }: Reading): Summary["successor"] => {
+const pendingSuccessor = ({ l1, objections = noObjections, l1State: { successor } }: Reading): Summary["successor"] => {
   if (successor === null || l1.time > successor.expiresAt) return null
   const { isDisabled, revivals } = objections
   return {
@@ -193,23 +193,23 @@ const pendingSuccessor = ({ l1, objections = noObjections, standing: { successor
 
 export const summarize = (reading: Reading, config: RollupConfig, told: Told): Summary => {
   const { parameters, price } = config
-  const { account, events, l1, standing } = reading
-  const { fund, multiplier, reserve } = standing
+  const { account, events, l1, l1State } = reading
+  const { fund, multiplier, reserve } = l1State
   const [window, chain] = [windowOf(reading), liveChain(reading)]
   const settling = settlingOf(reading, chain, config)
-  const bookedRuns = bookedRunsIn(events, standing, rulesOf(parameters))
+  const bookedRuns = bookedRunsIn(events, l1State, rulesOf(parameters))
   return {
     l1,
     window,
     settling,
     progress: progressOf(reading, settling, told),
     redundancy: redundancyIn(events, reading.lastRedundantProofAt),
-    backlog: backlogIn(events, standing, window),
-    registeredProvers: standing.proverCount,
-    provers: proversIn(events, standing),
-    absentLeaders: bookedRuns ? absentAmong(bookedRuns.missed) : absentLeadersIn(events, standing, rulesOf(parameters)),
+    backlog: backlogIn(events, l1State, window),
+    registeredProvers: l1State.proverCount,
+    provers: proversIn(events, l1State),
+    absentLeaders: bookedRuns ? absentAmong(bookedRuns.missed) : absentLeadersIn(events, l1State, rulesOf(parameters)),
     bookedRuns,
-    governance: governanceOf(standing),
+    governance: governanceOf(l1State),
     price: {
       paidWei: pricePaid(chain),
       floorWei: price.floor,
@@ -219,7 +219,7 @@ export const summarize = (reading: Reading, config: RollupConfig, told: Told): S
     fund: hasFund(parameters) ? runway(fund, fundCostOf(events), window) : null,
     reserve: runway(reserve, drawnFrom("protocol", events), window),
     account: account && { ...Struct.omit(account, ["balance"]), ...runway(account.balance, costOf(reading), window) },
-    owedWei: standing.owed,
+    owedWei: l1State.owed,
     successor: pendingSuccessor(reading)
   }
 }

@@ -7,7 +7,7 @@ import { slot, withVirtualRollup } from "../../../bench/requests/VirtualRollup.t
 import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { ProviderOf } from "../../../src/chains/l1/providers/HttpProvider.ts"
 import { ProviderError } from "../../../src/chains/l1/providers/Provider.ts"
-import { makeEarningsSources } from "../../../src/chains/l1/EarningsSources.ts"
+import { makeEarningsSources } from "../../../src/chains/l1/providers/EarningsSources.ts"
 import { operatorAccount } from "../../../src/devnet/Chain.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
 

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { type Abi, encodeAbiParameters, encodeEventTopics } from "viem"
 import { toAddress, toHex32 } from "../../../src/domain/Hash.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
-import { decodeEvents, type TimedLog } from "../../../src/chains/l1/EventDecoder.ts"
+import { decodeEvents, type TimedLog } from "../../../src/chains/l1/logs/EventDecoder.ts"
 
 const alice = toAddress(`0x${"a1".repeat(20)}`)
 const bob = toAddress(`0x${"b0".repeat(20)}`)

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { finalGeneration } from "../../../src/chains/l1/view/FinalReverts.ts"
-import { makeIsFinal } from "../../../src/prover/roles/auditor/Finality.ts"
+import { makeIsFinal } from "../../../src/prover/roles/auditor/L1Finality.ts"
 
 /** A view of L1 block 200, with one revert in block 100. */
 const rollup = { block: { number: 200 }, generation: 1, reverts: [{ event: { at: { block: 100 } } }] }

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { keccak256 } from "viem"
 import { privateKeyToAccount } from "viem/accounts"
-import { whyForeign } from "../../../src/chains/l1/OwnTransactions.ts"
+import { whyForeign } from "../../../src/chains/l1/account/OwnTransactions.ts"
 import { toHex32 } from "../../../src/domain/Hash.ts"
 
 const [node, stranger] = [1n, 2n].map((key) => privateKeyToAccount(toHex32(key)))

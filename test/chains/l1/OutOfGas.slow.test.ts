@@ -4,7 +4,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { createPublicClient, createTestClient, http } from "viem"
-import { ranOutOfGas } from "../../../src/chains/l1/OutOfGas.ts"
+import { ranOutOfGas } from "../../../src/chains/l1/gas/OutOfGas.ts"
 import * as Anvil from "../../../src/devnet/anvil/Anvil.ts"
 
 const account = `0x${"11".repeat(20)}`

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { createPublicClient, custom } from "viem"
-import { findUse } from "../../../src/chains/l1/OwnTransactions.ts"
+import { findUse } from "../../../src/chains/l1/account/OwnTransactions.ts"
 import { HistoryMissing, ProvidersFail } from "../../../src/chains/l1/providers/Provider.ts"
 import { prover } from "../../domain/builders.ts"
 

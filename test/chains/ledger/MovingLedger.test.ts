@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Logger, Queue, Stream, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
 import { failover } from "../../../src/chains/ledger/Failover.ts"
-import { followBlocks } from "../../../src/chains/ledger/Follower.ts"
+import { followBlocks } from "../../../src/chains/ledger/LedgerFollower.ts"
 import { followLedger } from "../../../src/chains/ledger/MovingLedger.ts"
 import { counterBlocks } from "../../proofs/counter.ts"
 

@@ -1,7 +1,7 @@
 /** A `join.json` with every optional section. */
 import { Schema } from "effect"
 import { JoinFile } from "../../../src/chains/JoinFile.ts"
-import { validatorKeys } from "../../../src/laboratory/Certificates.ts"
+import { validatorKeys } from "../../../src/laboratory/ModelCertificates.ts"
 import { complete } from "../../../src/platform/config/ConfigurationFields.ts"
 import { leastJoin } from "../../prover/node/configurations.ts"
 

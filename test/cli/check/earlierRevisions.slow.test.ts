@@ -13,7 +13,7 @@ import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, rewardVaultAbi,
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { devnetGenesis, DevnetLedgerConfig } from "../../../src/devnet/ledger/DevnetLedgerConfig.ts"
-import { installSuccessor } from "../../../src/rollup/decisions/Sending.ts"
+import { installSuccessor } from "../../../src/rollup/decisions/DecisionTransactions.ts"
 import { decideUnanimously } from "../../../src/devnet/scenarios/decisions.ts"
 import { readRollup } from "../../../src/rollup/deploy/ConfiguredRollup.ts"
 import { carryOut, deploySuccessor, planDeployment, startDeployment } from "../../../src/rollup/creation/Deploy.ts"

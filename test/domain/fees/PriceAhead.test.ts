@@ -1,7 +1,7 @@
 import { expect, it } from "vitest"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { priceAhead, priceAheadAt } from "../../../src/domain/fees/PriceAhead.ts"
-import { Earnings } from "../../../src/domain/planning/Earnings.ts"
+import { Earnings } from "../../../src/domain/planning/pay/Earnings.ts"
 
 const newest = { proverPrice: 160n, signalMultiplier: 1_600_000n }
 

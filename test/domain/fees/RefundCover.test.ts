@@ -14,18 +14,18 @@ const own = { id: 1, system: { id: "sp1", merges: true, maxBlocks: 64 }, verifie
 
 const gasUnder = (fork, { system, verifierGas }) => knownGas(system, { ...led, verifierGas }, fork)
 
-/** `receipts` are multiples of the refund. The trial finds the gas of the fork `charged`. */
+/** `receipts` are multiples of the refund. The simulation finds the gas of the fork `charged`. */
 const judge = ({ verifier = groth16, seen = verifier, sizedFor = "Osaka", fork = "Osaka", charged = fork, receipts = [] }, before) => {
   const pace = { ...verifier.system, updateBlocks: 8, checkpointInterval: 8 }
   const rules = { ...led, refunds: [refundFor(gasUnder(sizedFor, verifier), pace)] }
   const refund = refundGas(rules, 8)
   const facts = { rules, fork, verifiers: [seen], receipts: receipts.map((times) => ({ verifier: 1, refund, gas: times * refund })) }
-  let trials = 0
-  const trial = () => {
-    trials++
+  let simulations = 0
+  const simulation = () => {
+    simulations++
     return Effect.succeed(charged === null ? undefined : gasUnder(charged, seen))
   }
-  return { gap: Effect.runSync(findGap(facts, trial, before)), trials }
+  return { gap: Effect.runSync(findGap(facts, simulation, before)), simulations }
 }
 
 const padded = [9n, 9n, 9n]
@@ -42,8 +42,8 @@ it.each([
   ["and after it", { sizedFor: "Amsterdam", fork: "Amsterdam" }, undefined, 0],
   ["an unknown verifier's receipts stay unconfirmed", { verifier: own, seen: { ...own, verifierGas: undefined }, receipts: padded }, "receipts", 1]
 ])("RW-11: %s", (_, given, evidence, expectedTrials) => {
-  const { gap, trials } = judge(given)
-  expect([gap?.evidence, trials]).toEqual([evidence, expectedTrials])
+  const { gap, simulations } = judge(given)
+  expect([gap?.evidence, simulations]).toEqual([evidence, expectedTrials])
 })
 
 const repriced = { charged: "Amsterdam", receipts: padded }

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
 import { bidFor, cancellationBid, savesLastRaises } from "../../../src/domain/outbox/Bid.ts"
-import { afterRefusal, restAfterRefusal } from "../../../src/domain/outbox/Refusal.ts"
+import { afterRefusal, restAfterRefusal } from "../../../src/domain/outbox/CancelledCall.ts"
 import { gasCap, gasLimit } from "../../../src/domain/outbox/TransactionSize.ts"
 
 const gwei = 10n ** 9n

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Hold } from "../../../src/domain/outbox/Activity.ts"
+import type { Hold } from "../../../src/domain/outbox/OutboxActivity.ts"
 import { countedCost, day, type Outcome, overBudget, restOf, Spending, updatesLeft } from "../../../src/domain/outbox/Budget.ts"
 import type { OutgoingKind } from "../../../src/domain/outbox/Outgoing.ts"
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import { explainHold } from "../../../src/domain/outbox/Activity.ts"
+import { explainHold } from "../../../src/domain/outbox/OutboxActivity.ts"
 import { day } from "../../../src/domain/outbox/Budget.ts"
 import { agreedEarning, agreedFinalized, isConfirmationDue, nextRange, withPeriod } from "../../../src/domain/outbox/Confirmation.ts"
 import { overBudgets } from "../../../src/domain/outbox/NetBudget.ts"

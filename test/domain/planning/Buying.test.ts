@@ -1,5 +1,5 @@
 import { expect, test } from "vitest"
-import { besideAssembly, budgetLacks, leastCost, redundantCost, whyNotBuy } from "../../../src/domain/planning/Buying.ts"
+import { besideAssembly, budgetLacks, leastCost, redundantCost, whyNotBuy } from "../../../src/domain/planning/pay/Buying.ts"
 
 const price = (kind, block, gas, cost, age = 0) => ({ kind, block, gas, cost, age })
 const pricesOf = (asked, more) => ({ left: 1_000n, atLoss: false, asked, ...more })

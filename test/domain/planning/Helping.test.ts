@@ -1,9 +1,9 @@
 /** A planner with one worker, beside peers whose work is late. Times are in seconds. */
 import { describe, expect, it } from "vitest"
 import { blockAtom } from "../../../src/domain/planning/Atom.ts"
-import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
+import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
 import { Planner } from "../../../src/domain/planning/Planner.ts"
-import { Trials } from "../../../src/domain/planning/Trials.ts"
+import { SpeedTrials } from "../../../src/domain/planning/peers/SpeedTrials.ts"
 import { prover } from "../builders.ts"
 
 /** Each prover with a pace has proven a block by the time 0. The first is this node. Block 11 waits. */
@@ -99,7 +99,7 @@ describe("OC-3: a node", () => {
   })
 
   it("pauses twice as long after each failed trial", () => {
-    const trials = new Trials()
+    const trials = new SpeedTrials()
     trials.worked(0)
     const facts = { now: 2, paces: () => ({ own: 4, fastest: 1 }), begun: [{ atom: blockAtom(1) }], obstacle: () => undefined }
     const isDueAfter = (end) => (end(), trials.next(facts) !== undefined)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest"
 import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
-import { Assignees } from "../../../src/domain/planning/Assignees.ts"
-import { Leaders } from "../../../src/domain/planning/Leaders.ts"
+import { Assignees } from "../../../src/domain/planning/sharing/Assignees.ts"
+import { Leaders } from "../../../src/domain/planning/sharing/Leaders.ts"
 import { prover } from "../builders.ts"
 
 const [leader, deputy, other] = [1, 2, 3].map(prover)

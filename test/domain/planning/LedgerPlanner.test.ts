@@ -3,7 +3,7 @@ import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Am
 import { blockAtom } from "../../../src/domain/planning/Atom.ts"
 import type { LedgerPlannerSettings, PlannedBlock } from "../../../src/domain/planning/LedgerPlan.ts"
 import { LedgerPlanner } from "../../../src/domain/planning/LedgerPlanner.ts"
-import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
+import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { prover, range, ref } from "../builders.ts"
 

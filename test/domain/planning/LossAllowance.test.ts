@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { allowanceAt, draw, nothingDrawn, usualAllowance } from "../../../src/domain/planning/LossAllowance.ts"
+import { allowanceAt, draw, nothingDrawn, usualAllowance } from "../../../src/domain/planning/pay/LossAllowance.ts"
 import { ref } from "../builders.ts"
 import { plannerWith } from "./plannerWith.ts"
 

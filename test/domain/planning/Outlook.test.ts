@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Amount.ts"
-import { outlookOf, paceOf } from "../../../src/domain/planning/Outlook.ts"
-import { passesOver } from "../../../src/domain/planning/ReservationPrice.ts"
+import { outlookOf, paceOf } from "../../../src/domain/planning/pay/Outlook.ts"
+import { passesOver } from "../../../src/domain/planning/pay/ReservationPrice.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 
 const pay = { shares: defaultParameters.shares, mergeWork: false, bonus: defaultParameters }

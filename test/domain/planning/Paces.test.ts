@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Paces } from "../../../src/domain/planning/Paces.ts"
+import { Paces } from "../../../src/domain/planning/peers/Paces.ts"
 import { prover } from "../builders.ts"
 
 const [alice, bob] = [prover(1), prover(2)]

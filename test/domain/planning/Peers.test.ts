@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber } from "../../../src/domain/Amount.ts"
 import type { Range } from "../../../src/domain/planning/Atom.ts"
-import { Credit } from "../../../src/domain/planning/Credit.ts"
-import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
-import { Peers } from "../../../src/domain/planning/Peers.ts"
+import { Credit } from "../../../src/domain/planning/peers/Credit.ts"
+import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
+import { Peers } from "../../../src/domain/planning/peers/Peers.ts"
 import { prover } from "../builders.ts"
 
 const [me, alice, bob, carol] = [prover(1), prover(2), prover(3), prover(4)]

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type Address, ProofId, toAddress, toHex32 } from "../../../src/domain/Hash.ts"
 import { type Atom, blockAtom, mergeAtom } from "../../../src/domain/planning/Atom.ts"
-import { comeBefore, goesOn, type Member, Rendezvous } from "../../../src/domain/planning/Rendezvous.ts"
+import { comeBefore, goesOn, type Member, Rendezvous } from "../../../src/domain/planning/peers/Rendezvous.ts"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
 const address = (number: number): Address => toAddress(`0x${(1_000_003n * BigInt(number) + 7n).toString(16).padStart(40, "0")}`)

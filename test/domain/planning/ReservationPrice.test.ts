@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { BlockNumber, ProverGas, ProverPrice, Wei } from "../../../src/domain/Amount.ts"
-import { leafPay, passesOver, type WorkPolicy } from "../../../src/domain/planning/ReservationPrice.ts"
+import { leafPay, passesOver, type WorkPolicy } from "../../../src/domain/planning/pay/ReservationPrice.ts"
 import { defaultShares } from "../../../src/domain/contracts/Rewards.ts"
 
 const policy = (reservationPrice: bigint, mergeWork = false): WorkPolicy => ({

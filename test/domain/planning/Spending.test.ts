@@ -1,8 +1,8 @@
 /** A lone planner that buys its proofs. A block pays 600, and costs 100 unless a test says otherwise. */
 import { describe, expect, it } from "vitest"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
-import { besideAssembly, whyNotBuy } from "../../../src/domain/planning/Buying.ts"
-import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
+import { besideAssembly, whyNotBuy } from "../../../src/domain/planning/pay/Buying.ts"
+import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
 import { LedgerPlanner } from "../../../src/domain/planning/LedgerPlanner.ts"
 import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
 import { prover, range, ref, termsAt } from "../builders.ts"

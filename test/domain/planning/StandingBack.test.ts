@@ -1,16 +1,16 @@
 import { describe, expect, it } from "vitest"
 import { defaultParameters, scaleTime } from "../../../src/domain/contracts/ProtocolParameters.ts"
-import { afterUpdate, longestWaitOf, proving, standsBackUntil } from "../../../src/domain/planning/StandingBack.ts"
+import { afterUpdate, longestWaitOf, proving, standsBackUntil } from "../../../src/domain/planning/sharing/StandingBack.ts"
 
 const minute = 60_000
 const longestWait = longestWaitOf(defaultParameters)
 
 const update = (proofs, paid, more = {}) => ({ proofs, paid, waited: minute, isShared: false, ...more })
 const times = (count, one) => Array.from({ length: count }, () => one)
-const after = (updates, standing = proving, now = 0) => updates.reduce((each, one) => afterUpdate(each, one, now), standing)
+const after = (updates, participation = proving, now = 0) => updates.reduce((each, one) => afterUpdate(each, one, now), participation)
 const back = after(times(32, update(2, 0)))
 /** The minute at which the node proves again, if the oldest block came at a minute. */
-const resumes = (standing, at) => (standsBackUntil(standing, at * minute, longestWait, at * minute) ?? at * minute) / minute
+const resumes = (participation, at) => (standsBackUntil(participation, at * minute, longestWait, at * minute) ?? at * minute) / minute
 
 describe("a node stands back", () => {
   it.each([
@@ -51,12 +51,12 @@ describe("a node that stands back", () => {
 
   it("tries again after pauses that double up to eight hours", () => {
     const pauses = []
-    for (let standing = back, now = 0; pauses.length < 7;) {
-      pauses.push((standing.trial.at - now) / minute)
-      now = standing.trial.at
-      standing = afterUpdate(standing, update(7, 0), now)
-      expect(standsBackUntil(standing, now, longestWait, now), "seven proofs do not end a trial").toBeUndefined()
-      standing = afterUpdate(standing, update(1, 0), now)
+    for (let participation = back, now = 0; pauses.length < 7;) {
+      pauses.push((participation.retest.at - now) / minute)
+      now = participation.retest.at
+      participation = afterUpdate(participation, update(7, 0), now)
+      expect(standsBackUntil(participation, now, longestWait, now), "seven proofs do not end a trial").toBeUndefined()
+      participation = afterUpdate(participation, update(1, 0), now)
     }
     expect(pauses).toEqual([15, 30, 60, 120, 240, 480, 480])
   })

@@ -1,9 +1,9 @@
 /** A planner beside one peer of another speed. Times are in seconds. */
 import { expect, it } from "vitest"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
-import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
+import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
 import { LedgerPlanner } from "../../../src/domain/planning/LedgerPlanner.ts"
-import { sharingOf } from "../../../src/domain/planning/Sharing.ts"
+import { sharingOf } from "../../../src/domain/planning/sharing/Sharing.ts"
 import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
 import { prover, range, ref, termsAt } from "../builders.ts"
 

@@ -4,7 +4,7 @@ import { checkpointDigest } from "../../../src/domain/Checkpoint.ts"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { signDigest, validatorKeyPairFrom, ValidatorSet, verifyCertificate } from "../../../src/domain/QuorumCertificate.ts"
 import { Gathering } from "../../../src/domain/source/Gathering.ts"
-import { offeredCheckpoints, offeredNumbers } from "../../../src/domain/source/Offer.ts"
+import { offeredCheckpoints, offeredNumbers } from "../../../src/domain/source/OfferedCheckpoints.ts"
 import { batchesUpTo, root, rules } from "../../rollup/validator/model.ts"
 
 const pairs = ["a", "b", "c", "d"].map(validatorKeyPairFrom)

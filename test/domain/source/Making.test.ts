@@ -3,10 +3,10 @@ import * as Making from "../../../src/domain/source/Making.ts"
 import { batchesUpTo, blockAt, rules } from "../../rollup/validator/model.ts"
 
 const batches = batchesUpTo(6)
-const standing = { oldest: 0, newest: batches[6], confirmed: batches[2], contradicted: undefined, restarted: undefined }
+const syncStatus = { oldest: 0, newest: batches[6], confirmed: batches[2], contradicted: undefined, restarted: undefined }
 const anchor = { number: 2, hash: batches[2].header.hash, totals: batches[2].totals }
 const usual = {
-  standing,
+  syncStatus,
   head: 2,
   tip: 0,
   fixed: batches[2],
@@ -30,7 +30,7 @@ for (
     ["L1 has later batches", inStep, { head: 8 }, "Behind", "InStep"],
     ["L1 confirms nothing for five minutes", inStep, { now: 300_000 }, "Forget", "InStep"],
     ["L1 has reverted", inStep, { generation: 1, endsWithRevert: true }, "Forget", "Unchecked"],
-    ["L1 has another checkpoint", inStep, { standing: { ...standing, contradicted: 4 } }, "Contradicted", "Unchecked"],
+    ["L1 has another checkpoint", inStep, { syncStatus: { ...syncStatus, contradicted: 4 } }, "Contradicted", "Unchecked"],
     ["L1 has settled another batch", inStep, { tip: 3, hasOtherTip: true }, "Contradicted", "Unchecked"],
     ["L1's claims are above the totals", inStep, { shortfall: "fees" }, "Stranded", "Unchecked"],
     ["a restart is due, whatever L1 has", inStep, { shortfall: "fees", restart: { _tag: "Due", anchor } }, "Restart", "Unchecked"],

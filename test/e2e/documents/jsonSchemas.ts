@@ -5,7 +5,7 @@
  * "0.1 ETH" as wrong. These schemas describe the forms that the manual uses. lignum itself also reads sloppier ones.
  */
 import { Schema, SchemaAST } from "effect"
-import { Scenario } from "../../../src/laboratory/market/Scenario.ts"
+import { Scenario } from "../../../src/laboratory/market/ScenarioFile.ts"
 import { defaultOf } from "../../../src/platform/config/ConfigurationFields.ts"
 import { encodedOf, sectionsOf } from "../../../src/platform/config/TypedJson.ts"
 import { annotationOf, hasCheck } from "../../../src/platform/config/TypedValues.ts"

@@ -16,7 +16,7 @@ import { buildContracts, compileContract } from "../../../src/chains/l1/contract
 import { l1Accounts, operatorAccount } from "../../../src/devnet/Chain.ts"
 import { encodeCheckpoint } from "../../../src/domain/Checkpoint.ts"
 import { creditKinds } from "../../../src/domain/contracts/Rewards.ts"
-import { trial } from "../../../src/laboratory/market/Experiments.ts"
+import { varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { rootOf } from "../../../src/rollup/creation/Deploy.ts"
 import { refundsUnder } from "../../../src/rollup/refund/Refunds.ts"
@@ -86,7 +86,7 @@ const bars = [
 const expectWithin = (most) =>
   Effect.gen(function*() {
     const setting = configured(usualSetting(1, "Amsterdam"), true, sampleSpeed, chains[most.name].chain)
-    const market = marketOf(trial(setting, { hours: 24, demand: { spread: 0.3 } }))
+    const market = marketOf(varied(setting, { hours: 24, demand: { spread: 0.3 } }))
     const geth = yield* startGeth("Amsterdam")
     for (const { address } of [l1Accounts.sequencer, ...accounts]) yield* geth.fund(address)
     const settleRun = yield* openRuns(geth, market)

@@ -1,7 +1,7 @@
 /** Lost races in the pure engine. A stand-in plays 0.9.0, whose wait does not depend on the node's last transaction. */
 import { Effect } from "effect"
 import { beforeAll, expect, it, vi } from "vitest"
-import { Prover } from "../../../src/laboratory/market/pure/Prover.ts"
+import { Prover } from "../../../src/laboratory/market/pure/PureProver.ts"
 import { pureEngine } from "../../../src/laboratory/market/PureEngine.ts"
 import { afterSpike, besideOutbidder } from "./races.ts"
 

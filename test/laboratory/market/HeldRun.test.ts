@@ -4,7 +4,7 @@ import { expect, it } from "vitest"
 import { afterRise, configured, foundAfter, thrifty } from "../../../bench/market/configured.ts"
 import { holdingRuns } from "../../../bench/market/holding.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
-import { provers, trial } from "../../../src/laboratory/market/Experiments.ts"
+import { provers, varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { pureEngine } from "../../../src/laboratory/market/PureEngine.ts"
 import { discoveryTime } from "../../../src/rollup/forecast/VoteTime.ts"
@@ -14,7 +14,7 @@ const setting = configured(usualSetting(1), true)
 it.each([[2, 2], [6, 1]])("%i bonds beside %i raise the price by holding runs only under the default", async (bonds, rivals) => {
   const play = (market) => {
     const fleet = [provers(setting, bonds, { ...thrifty, player: "strikes" }), provers(setting, rivals, thrifty)]
-    return Effect.runPromise(holdingRuns(marketOf(trial(setting, { hours: 10, baseFee: 1, provers: fleet, terms: { market } }))))
+    return Effect.runPromise(holdingRuns(marketOf(varied(setting, { hours: 10, baseFee: 1, provers: fleet, terms: { market } }))))
   }
   const derived = await play(setting.terms.market)
   expect(derived).toMatchObject({ flags: 0, highestPrice: 1 })

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, describe, expect, it } from "vitest"
 import { loadFees, loadTimes } from "../../../src/laboratory/market/Inputs.ts"
-import { Scenario } from "../../../src/laboratory/market/Scenario.ts"
+import { Scenario } from "../../../src/laboratory/market/ScenarioFile.ts"
 
 const folder = mkdtempSync(join(tmpdir(), "lignum-inputs-"))
 afterAll(() => rmSync(folder, { recursive: true }))

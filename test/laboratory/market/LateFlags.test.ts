@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { costShock, provers, run, trial } from "../../../src/laboratory/market/Experiments.ts"
+import { costShock, provers, run, varied } from "../../../src/laboratory/market/Experiments.ts"
 import { withMarketDefaults } from "../../../src/rollup/config/MarketTerms.ts"
 import { hour, rollup, settingOf } from "./markets.ts"
 
@@ -12,7 +12,7 @@ const given = settingOf(0.001, {}, { market })
 const setting = { ...given, terms: withMarketDefaults(given.terms, { ...rollup, market }) }
 
 const playing = (hours, ...groups) =>
-  run(trial(setting, {
+  run(varied(setting, {
     hours,
     demand: { targets: 0.8 },
     provers: groups.map(([count, player, flags = false]) => provers(setting, count, { player, flags }))

@@ -5,7 +5,7 @@ import { thinned, upgraded } from "../../../bench/market/heldRun.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { rulesOf } from "../../../src/domain/contracts/MarketRules.ts"
 import { idleClock } from "../../../src/domain/contracts/Turns.ts"
-import { provers, trial } from "../../../src/laboratory/market/Experiments.ts"
+import { provers, varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { runNodes } from "../../../src/laboratory/market/NodeEngine.ts"
 
@@ -43,7 +43,7 @@ it("FM-7: two bonds cannot teach a whole node to wait until flags count, even wi
     provers(setting, 2, { ...thrifty, workers: 4, name: "operator", settling: oneByOne }),
     provers(setting, 1, { ...thrifty, workers: 4, settling, startsAt: Duration.minutes(2) })
   ]
-  const market = marketOf(trial(setting, { hours: 1.9, baseFee: 1, provers: groups }))
+  const market = marketOf(varied(setting, { hours: 1.9, baseFee: 1, provers: groups }))
   const rival = market.groups[1].accounts[0].address
   const { blocks } = await Effect.runPromise(runNodes(market, undefined, teaching(rival)))
 

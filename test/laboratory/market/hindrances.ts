@@ -4,7 +4,7 @@ import { configured, sampleSpeed, thrifty } from "../../../bench/market/configur
 import { chains } from "../../../bench/market/longRuns.ts"
 import { dead } from "../../../bench/market/Surroundings.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
-import { provers, trial } from "../../../src/laboratory/market/Experiments.ts"
+import { provers, varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 
 export const sampleChains = ["sample", "quiet, 1 h"]
@@ -33,7 +33,7 @@ export const hindered = (chain, hindrance, { baseFee, count = 3, hours, traffic 
     "a leader that leaves one batch": [honest(count - 1), limitedTo(size - 1)]
   }
   const surroundings = { baseFee, hours, demand: { spread: 0.3 }, shocks: [{ at: "0 seconds", demand: traffic }] }
-  const market = marketOf(trial(setting, { ...surroundings, provers: groups[hindrance] }))
+  const market = marketOf(varied(setting, { ...surroundings, provers: groups[hindrance] }))
   const isLate = (batch) => hindrance === "a proof of 25 minutes" && batch === size
   return { ...market, provingTime: (batch, gas) => isLate(batch) ? 1_500 : market.provingTime(batch, gas) }
 }

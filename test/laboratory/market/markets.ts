@@ -3,7 +3,7 @@ import { Effect, Schema } from "effect"
 import { draftOf } from "../../../src/laboratory/market/Draft.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { pureEngine } from "../../../src/laboratory/market/PureEngine.ts"
-import { Scenario } from "../../../src/laboratory/market/Scenario.ts"
+import { Scenario } from "../../../src/laboratory/market/ScenarioFile.ts"
 import { builtInSystems } from "../../../src/laboratory/market/Study.ts"
 import { documentOf } from "../../../src/platform/config/ConfigurationFile.ts"
 

@@ -3,7 +3,7 @@
  * benchmarks of one mechanism, which hours of virtual time must not make slow. What a real node earns
  * or survives shows only with the defaults of `Simulation.ts`.
  */
-import type { OperatorSettings } from "../../../src/laboratory/OperatorSettings.ts"
+import type { OperatorSettings } from "../../../src/laboratory/SimulatedSettings.ts"
 import * as Simulation from "../../../src/laboratory/Simulation.ts"
 
 const gwei = 10n ** 9n

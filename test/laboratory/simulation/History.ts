@@ -4,7 +4,7 @@
  */
 import { Clock, Context, Effect, Schema, type Scope, Stream } from "effect"
 import { PlannerView } from "../../../src/domain/planning/PlannerView.ts"
-import { L1Event } from "../../../src/chains/l1/Events.ts"
+import { L1Event } from "../../../src/chains/l1/logs/Events.ts"
 import { CheckpointWatcher } from "../../../src/prover/roles/watcher/CheckpointWatcher.ts"
 import { L1View } from "../../../src/prover/roles/watcher/L1View.ts"
 import { FeeController } from "../../../src/prover/roles/fees/FeeController.ts"

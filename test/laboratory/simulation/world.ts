@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { type Context, Duration, Effect, type Layer, Stream } from "effect"
 import type { Address } from "../../../src/domain/Hash.ts"
-import type { L1Event } from "../../../src/chains/l1/Events.ts"
+import type { L1Event } from "../../../src/chains/l1/logs/Events.ts"
 import type { Roles } from "../../../src/prover/node/ProverNode.ts"
 import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"
 import { Settler } from "../../../src/prover/roles/settler/Settler.ts"

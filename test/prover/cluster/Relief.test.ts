@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest"
 import { Alarm } from "../../../src/domain/Alarm.ts"
-import { Doubts } from "../../../src/prover/cluster/Doubts.ts"
+import { Doubts } from "../../../src/prover/cluster/HiddenOutages.ts"
 import { gainOfMove, guardsOf, lacksOf, suspectsIn } from "../../../src/prover/cluster/Relief.ts"
 
 const on = (cause, ...hosts) => new Alarm({ cause, since: 0, hosts })

@@ -1,6 +1,6 @@
 import { Clock, Effect } from "effect"
 import { expect } from "vitest"
-import { defaultHintRules } from "../../../src/domain/planning/Hint.ts"
+import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
 import { purseOf } from "../../../src/prover/jobs/JobPurse.ts"
 import { virtual } from "../../laboratory/simulation/virtual.ts"
 

@@ -15,7 +15,7 @@ import type { Proof } from "../../../src/domain/Proof.ts"
 import { redundantEarnings, Transition, transitionClaim } from "../../../src/domain/contracts/Transition.ts"
 import { rewardVaultAbi, stateUpdateAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { encodeRedundant } from "../../../src/chains/l1/Calls.ts"
-import type { RedundancyOpened, RedundancyProven } from "../../../src/chains/l1/Events.ts"
+import type { RedundancyOpened, RedundancyProven } from "../../../src/chains/l1/logs/Events.ts"
 import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { sharedProofs } from "../../proofs/sharedProofs.ts"
 

@@ -12,7 +12,7 @@ import { RewardShares, splitPot } from "../../../src/domain/contracts/Rewards.ts
 import { Wei } from "../../../src/domain/Amount.ts"
 import { operatorAccount } from "../../../src/devnet/Chain.ts"
 import { toAddress } from "../../../src/domain/Hash.ts"
-import type { Credited } from "../../../src/chains/l1/Events.ts"
+import type { Credited } from "../../../src/chains/l1/logs/Events.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
 import { remoteAccount } from "../../../src/chains/l1/account/RemoteSigner.ts"
 import { l1Port } from "../../../src/prover/node/Ports.ts"

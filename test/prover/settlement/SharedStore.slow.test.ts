@@ -8,7 +8,7 @@ import { Cause, Context, Effect, Exit, Layer, Option, Schedule, Stream } from "e
 import type { Checkpoint } from "../../../src/domain/Checkpoint.ts"
 import { L1PollInterval } from "../../../src/chains/l1/view/Follower.ts"
 import { L1 } from "../../../src/chains/l1/L1.ts"
-import { explainOutbox } from "../../../src/domain/outbox/Activity.ts"
+import { explainOutbox } from "../../../src/domain/outbox/OutboxActivity.ts"
 import { type Intent, Outbox, OutboxOptions } from "../../../src/prover/roles/outbox/Outbox.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { RewardAuditor } from "../../../src/prover/roles/auditor/RewardAuditor.ts"

@@ -6,7 +6,7 @@ import { writeStandIn } from "../../../bench/rig/StandIn.ts"
 import { assumedSpeed, largestBatch } from "../../../src/domain/source/Sizing.ts"
 import { worstCase } from "../../../src/domain/source/WorstCase.ts"
 import { readSpeed } from "../../../src/rollup/config/Workload.ts"
-import { readPlan } from "../../../src/rollup/terms/Survey.ts"
+import { readPlan } from "../../../src/rollup/terms/TermsSurvey.ts"
 import { temporaryFolder } from "../../e2e/examples/guideShell.ts"
 
 it.effect("without `gasPerSecond`, a time limit counts for the worst case, and leaves the sizes as in 0.7.0", () =>

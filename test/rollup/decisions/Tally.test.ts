@@ -3,7 +3,7 @@ import { Result } from "effect"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { ValidatorSet } from "../../../src/domain/QuorumCertificate.ts"
 import { approvalOf } from "../../../src/rollup/decisions/Review.ts"
-import { proposalOf, progressOf } from "../../../src/rollup/decisions/Progress.ts"
+import { proposalOf, progressOf } from "../../../src/rollup/decisions/DecisionProgress.ts"
 import { tally } from "../../../src/rollup/decisions/Tally.ts"
 import { entries, pairs } from "../deciding.ts"
 
@@ -14,7 +14,7 @@ const handOver = (url) => ({ kind: "hand-over", validators: [{ ...entries[2], ur
 
 const ballot = (file, i, changes = {}) => {
   const proposal = { ...proposalOf(registry, handOver("http://right.example"), 60), ...changes }
-  return { ...approvalOf(proposal, pairs[i]), file, standing: progressOf(proposal, registry, false) }
+  return { ...approvalOf(proposal, pairs[i]), file, decisionState: progressOf(proposal, registry, false) }
 }
 const [a, b] = [ballot("a", 0), ballot("b", 1)]
 

@@ -4,7 +4,7 @@ import { busyChain, capped, uncapped } from "../../../bench/market/cap.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { evmWitnessCap, witnessCapOf } from "../../../src/domain/source/BatchCap.ts"
 import { assumedSpeed, deriveSizes, forecast } from "../../../src/domain/source/Sizing.ts"
-import { trial } from "../../../src/laboratory/market/Experiments.ts"
+import { varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { pureEngine } from "../../../src/laboratory/market/PureEngine.ts"
 import { sizesOf } from "../../../src/rollup/config/Workload.ts"
@@ -64,7 +64,7 @@ describe("the warnings of the worst case", () => {
 
 describe("a rollup with led runs that lowers `blockGas` after its deployment", () => {
   const deployed = chainOf(15e6, { ...uncapped, hasShortRuns: true })
-  const lowered = (blockGas) => marketOf(trial(deployed, { hours: 2, baseFee: 1, provers: deployed.scenario.provers, terms: { blockGas } }))
+  const lowered = (blockGas) => marketOf(varied(deployed, { hours: 2, baseFee: 1, provers: deployed.scenario.provers, terms: { blockGas } }))
 
   it.each([[50e6, true], [25e6, false]])("keeps up at %d as the forecast says", async (blockGas, keepsUp) => {
     const market = lowered(blockGas)

@@ -6,7 +6,7 @@ import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { withFloor } from "../../../src/laboratory/market/Variants.ts"
 import { addedRisks, draftWarnings, incentiveRisks } from "../../../src/rollup/config/Incentives.ts"
 import { worstDayFacts } from "../../../src/rollup/forecast/WorstDay.ts"
-import { conditionsOf } from "../../../src/rollup/watch/Findings.ts"
+import { conditionsOf } from "../../../src/rollup/watch/RollupConditions.ts"
 import { config, summaryOf } from "../watch/readings.ts"
 
 const { terms, workload } = marketOf(configured(usualSetting(1), true))

@@ -6,7 +6,7 @@ import { chains } from "../../../bench/market/longRuns.ts"
 import { dead, seatIn } from "../../../bench/market/Surroundings.ts"
 import { usualSetting } from "../../../bench/market/usual.ts"
 import { cheapest, forecast } from "../../../src/domain/source/Sizing.ts"
-import { provers, run, trial } from "../../../src/laboratory/market/Experiments.ts"
+import { provers, run, varied } from "../../../src/laboratory/market/Experiments.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { withChangedRules } from "../../../src/rollup/config/MarketTerms.ts"
 import { explainNoSizes } from "../../../src/rollup/config/SizingReview.ts"
@@ -163,6 +163,6 @@ describe("long runs in the pure engine", () => {
 
   it.each([["honest", 2], ["ignores-bound", 3]])("OC-7: with a slow prover that is %s, %i provers book", async (player, bookings) => {
     const groups = [provers(setting, 2), provers(setting, 1, { name: "slow", speed: 0.25, player })]
-    expect(await Effect.runPromise(run(trial(setting, { hours: 1, baseFee: 1, provers: groups })))).toMatchObject({ bookings })
+    expect(await Effect.runPromise(run(varied(setting, { hours: 1, baseFee: 1, provers: groups })))).toMatchObject({ bookings })
   })
 })

@@ -10,7 +10,7 @@ import { cometBftSource } from "../../../src/rollup/sources/CometBft.ts"
 import { evmSource } from "../../../src/rollup/sources/Evm.ts"
 import { jsonRpc } from "../../../src/rollup/sources/JsonRpc.ts"
 import { parseLargeJson } from "../../../src/rollup/sources/LargeJson.ts"
-import { Overlap } from "../../../src/rollup/sources/Overlap.ts"
+import { Overlap } from "../../../src/rollup/sources/Concurrency.ts"
 
 const test = (name, body) => it(name, async () => Effect.runPromise(await runVirtual(Effect.gen(body), { seed: name })))
 

@@ -102,7 +102,7 @@ test("a batched block waits, also if the node goes down before the next look", f
   yield* pass(1, { looks: false })
   const batches = [2, 3].map((height, number) => ({ height, header: { number, timestamp: BigInt(60 * node.made[height]) } }))
   const at = (...numbers) => Effect.succeed(batches.filter((_, number) => numbers.includes(number)))
-  const store = { at, standing: { newest: batches[1] } }
+  const store = { at, syncStatus: { newest: batches[1] } }
   const { report } = new Reporter({ store, times, alarms: { changes: Stream.empty }, providers: "" })
   yield* pass(90, { looks: false, grows: false })
   const oldestAfter = (settled) => Effect.map(report({ settled, checkpointed: settled }), ({ oldest }) => oldest)

@@ -11,7 +11,7 @@ it.effect.each([
 ])("if the ledger $what, the oldest unsettled block is $oldest", ({ from, oldest }) =>
   Effect.gen(function*() {
     const newest = { header: { number: 3 }, height: 150, from }
-    const store = { standing: { newest }, at: () => Effect.succeed([settled, newest]) }
+    const store = { syncStatus: { newest }, at: () => Effect.succeed([settled, newest]) }
     const times = { finalAt: () => Effect.succeed(0) }
     const { report } = new Reporter({ store, times, alarms: { changes: Stream.empty }, providers: "" })
     assert.strictEqual((yield* report({ settled: 2, checkpointed: 2 })).oldest.height, oldest)

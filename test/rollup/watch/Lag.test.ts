@@ -7,7 +7,7 @@ import { layerHttp } from "../../../src/chains/ledger/RemoteLedger.ts"
 import { watchLines } from "../../../src/cli/support/watchLines.ts"
 import { Alarms } from "../../../src/platform/telemetry/Alarms.ts"
 import { followLag, measureLag } from "../../../src/rollup/validator/SourceLag.ts"
-import { conditionsOf } from "../../../src/rollup/watch/Findings.ts"
+import { conditionsOf } from "../../../src/rollup/watch/RollupConditions.ts"
 import { findLaggards } from "../../../src/rollup/watch/Laggards.ts"
 import { locateBlock } from "../../../src/rollup/watch/Locate.ts"
 import { alice, config, start, statusOf, summaryOf } from "./readings.ts"
@@ -104,7 +104,7 @@ it.for([
 ])("the lag of a validator that %s", ([, timestamp, missing, lag]) => {
   const source = { finalHeight: Effect.succeed(9), block: () => Effect.succeed({ timestamp: 1_000n }), witness: () => {} }
   const store = {
-    standing: { oldest: 0, newest: { header: { timestamp } } },
+    syncStatus: { oldest: 0, newest: { header: { timestamp } } },
     withoutFileAfter: () => Effect.succeed(missing),
     at: (number) => Effect.succeed([{ header: { timestamp: 100n * BigInt(number) } }])
   }

@@ -1,7 +1,7 @@
 /** The made-up rollup has 160 million gas a day, at a floor of 1 gwei. */
 import { expect, it } from "vitest"
 import { Alarm } from "../../../src/domain/Alarm.ts"
-import { conditionsOf } from "../../../src/rollup/watch/Findings.ts"
+import { conditionsOf } from "../../../src/rollup/watch/RollupConditions.ts"
 import { config, events, summaryOf } from "./readings.ts"
 
 const { floor } = config.price

@@ -5,7 +5,7 @@ import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { zeroAddress } from "../../../src/domain/Hash.ts"
 import { activeAlarm } from "../../../src/platform/monitor/Health.ts"
-import { conditionsOf, verdictOf } from "../../../src/rollup/watch/Findings.ts"
+import { conditionsOf, verdictOf } from "../../../src/rollup/watch/RollupConditions.ts"
 import { summarize } from "../../../src/rollup/watch/Summary.ts"
 
 export const [hour, start, eth] = [3_600_000, 1_800_000_000_000, 10n ** 18n]
@@ -38,13 +38,13 @@ export const events = [
   checkpoint(8, 0)
 ]
 
-export const readingOf = ({ after = 0, balance = 300n * eth, shown = events, ...standing } = {}) => ({
+export const readingOf = ({ after = 0, balance = 300n * eth, shown = events, ...l1State } = {}) => ({
   l1: { block: 1, time: start + after, baseFeeWei: 10n },
   events: shown,
   eventsUntil: start + after,
   account: { address: payer, balance },
   samples: [{ gasUsed: 0n, effectiveGasPrice: 0n }],
-  standing: {
+  l1State: {
     headId: 8,
     head: { number: 8, registeredAt: start + after },
     tip: 4,
@@ -68,7 +68,7 @@ export const readingOf = ({ after = 0, balance = 300n * eth, shown = events, ...
     reserve: eth,
     fund: 2n * eth,
     owed: 0n,
-    ...standing
+    ...l1State
   }
 })
 

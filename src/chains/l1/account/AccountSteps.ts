@@ -3,7 +3,7 @@
  */
 import { Effect, Schema } from "effect"
 import { reasonOf } from "../contracts/DeploymentFailed.ts"
-import { waitingFor } from "../../../platform/telemetry/Waiting.ts"
+import { waitingFor } from "../../../platform/telemetry/NamedWaits.ts"
 
 /** A step on L1 failed. Fix the reason, then repeat it. */
 export class L1StepFailed extends Schema.TaggedError<L1StepFailed>()("L1StepFailed", {

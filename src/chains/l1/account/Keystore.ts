@@ -8,7 +8,7 @@ import { promisify } from "node:util"
 import { keccak256 } from "viem"
 import { privateKeyToAddress } from "viem/accounts"
 import { type Address, toAddress } from "../../../domain/Hash.ts"
-import { faultsOf } from "../../../platform/config/Faults.ts"
+import { faultsOf } from "../../../platform/config/SchemaFaults.ts"
 import { parseJson, placeOf } from "../../../platform/config/JsonText.ts"
 
 /** The key cannot be decrypted. The message says why. */

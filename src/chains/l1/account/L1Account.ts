@@ -14,7 +14,7 @@ import { L1StepFailed, onL1Step } from "./AccountSteps.ts"
 import { signed } from "./Signer.ts"
 import { L1Client } from "../L1Client.ts"
 import { withAccountLock } from "./AccountLock.ts"
-import { ranOutOfGas } from "../OutOfGas.ts"
+import { ranOutOfGas } from "../gas/OutOfGas.ts"
 
 /** Without `to`, it creates a contract. */
 export interface Transaction {

@@ -16,7 +16,7 @@ import type { Fees } from "../../../domain/outbox/GasPolicy.ts"
 import { mostReverts } from "../../../domain/outbox/Reverts.ts"
 import { emptyGas, gasLimit } from "../../../domain/outbox/TransactionSize.ts"
 import { pauseAfter, retry } from "../../../platform/telemetry/Retry.ts"
-import { waitingFor } from "../../../platform/telemetry/Waiting.ts"
+import { waitingFor } from "../../../platform/telemetry/NamedWaits.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import { L1StepFailed, named } from "./AccountSteps.ts"
 import { Bidding, type FeeLimits, type TxCandidate } from "./Bidding.ts"
@@ -251,8 +251,8 @@ class Manager {
           return yield* Effect.fail(goal.onSpent?.(missing, outcome) ?? new L1StepFailed({ step, reason }))
         }
         if (goal.beforeOffer !== undefined) yield* goal.beforeOffer(nonce, BigInt(block))
-        const trial = planned === undefined ? {} : { estimate: named(step, this.#triedEstimate(transaction)) }
-        const offer = yield* Effect.result(this.#offer(nonce, [{ step, transaction, ...trial }]))
+        const estimated = planned === undefined ? {} : { estimate: named(step, this.#triedEstimate(transaction)) }
+        const offer = yield* Effect.result(this.#offer(nonce, [{ step, transaction, ...estimated }]))
         if (offer._tag === "Success") {
           const reverted = planned === undefined ? this.#reverted : undefined
           if (reverted && ++reverts === mostReverts) return yield* new L1StepFailed({ step, reason: reverted.reason })

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { getAbiItem, type Hash, type Hex, toEventSelector, type TransactionReceipt, TransactionReceiptNotFoundError } from "viem"
 import { type Address, toAddress, type TransactionHash } from "../../../domain/Hash.ts"
 import { stateUpdateAbi } from "../contracts/abi.ts"
-import { topicsOf } from "../EventDecoder.ts"
+import { topicsOf } from "../logs/EventDecoder.ts"
 import type { History } from "../logs/Commands.ts"
 import { ifAnswered } from "./Holdings.ts"
 

@@ -8,7 +8,7 @@
 import { Effect, Stream } from "effect"
 import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
 import { type Balances, nothing, places, type StatementEntry, Sums } from "../../../domain/Statement.ts"
-import type { L1Event } from "../Events.ts"
+import type { L1Event } from "../logs/Events.ts"
 import type { History, HistoryFailure } from "../logs/Commands.ts"
 import { type AccountPage, accountPages } from "./AccountPages.ts"
 import { Gaps } from "./Gaps.ts"

@@ -9,7 +9,7 @@ import { excerpt } from "../../../platform/errors/Excerpt.ts"
 import { innermostReason } from "../../../platform/errors/InnermostReason.ts"
 import { checkpointRegistryAbi, feeSignalAbi, proverRegistryAbi, settlementErrorsAbi } from "./abi.ts"
 import { answerIn, unansweredIn } from "../Providers.ts"
-import { waitingFor } from "../../../platform/telemetry/Waiting.ts"
+import { waitingFor } from "../../../platform/telemetry/NamedWaits.ts"
 
 /** The deployment failed. Contracts that were already deployed are harmless and stay unused. Fix the reason, then deploy again. */
 export class DeploymentFailed extends Schema.TaggedError<DeploymentFailed>()("DeploymentFailed", {

@@ -5,7 +5,7 @@
  * ranges. A block on which they differ is then read from all at once, and their receipts decide (`LogReader.ts`).
  */
 import { Effect, Option } from "effect"
-import type { L1Event } from "../Events.ts"
+import type { L1Event } from "./Events.ts"
 import type { L1Unavailable } from "../L1.ts"
 import { type EventPage, eventsOf, type PageReader } from "./Pages.ts"
 

@@ -12,7 +12,7 @@
  * the scarce ones. The view folds the update, and takes the credits and debts from the contracts' state.
  */
 import { Effect, Option } from "effect"
-import { type EventKind, type L1Event, L1Position, LogsSkipped, unknownTransaction } from "../Events.ts"
+import { type EventKind, type L1Event, L1Position, LogsSkipped, unknownTransaction } from "./Events.ts"
 import { type L1, L1Unavailable } from "../L1.ts"
 
 type Port = Pick<L1["Service"], "block" | "events">

@@ -5,7 +5,7 @@
  * hold: a rollup may have had no event. That logs are gone follows only from a provider's refusal, or from a gap.
  */
 import { Effect, Option, Stream } from "effect"
-import type { CheckpointRegistered } from "../Events.ts"
+import type { CheckpointRegistered } from "./Events.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
 import { type AskEvents, pagesOf, quickReader, readNewest } from "./Pages.ts"
 

@@ -1,13 +1,13 @@
 /**
- * The requests for the rollup's logs. The programs and the trials of a provider both take them from here.
+ * The requests for the rollup's logs. The programs and the probes of a provider both take them from here.
  */
 import { Array, Effect } from "effect"
 import { formatLog, type Hex, type Log, numberToHex, type PublicClient } from "viem"
 import type { Address } from "../../../domain/Hash.ts"
 import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
 import type { Deployment } from "../contracts/Deployment.ts"
-import { topicsOf } from "../EventDecoder.ts"
-import type { EventKind } from "../Events.ts"
+import { topicsOf } from "./EventDecoder.ts"
+import type { EventKind } from "./Events.ts"
 import type { L1Unavailable } from "../L1.ts"
 import { ask } from "../viem/Clients.ts"
 

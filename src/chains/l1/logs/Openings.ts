@@ -2,12 +2,12 @@
  * Finds where a proof of completeness can begin, if no provider keeps the state before the first block of interest.
  */
 import { Effect } from "effect"
-import type { L1Event } from "../Events.ts"
+import type { L1Event } from "./Events.ts"
 import type { ReadEvents } from "../L1.ts"
 import { findGenesis, type LogSource } from "./Depth.ts"
 import { type AskEvents, hasAny, readNewest } from "./Pages.ts"
 import type { Opening } from "./ProvenPages.ts"
-import type { Tally } from "./Tally.ts"
+import type { Tally } from "./Completeness.ts"
 
 /** Beyond this, the first events stay unproven. It covers two days where the provider takes ranges of 2,000 blocks. */
 const mostRequests = 8

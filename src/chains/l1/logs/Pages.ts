@@ -5,9 +5,9 @@
  * | part             | what it does                                                                   |
  * | ---------------- | ------------------------------------------------------------------------------ |
  * | `Width.ts`       | chooses the blocks of a page                                                   |
- * | `Filters.ts`     | makes the request, for programs and for the trials of a provider               |
+ * | `Filters.ts`     | makes the request, for programs and for the probes of a provider               |
  * | `Crowds.ts`      | passes a block that has too many logs                                          |
- * | `Tally.ts`       | says whether a list of settlements and credits has a gap                       |
+ * | `Completeness.ts`       | says whether a list of settlements and credits has a gap                       |
  * | `ProvenPages.ts` | gives pages only once they are proven, and asks other providers after a gap    |
  * | `Openings.ts`    | finds where such a proof can begin                                             |
  * | `Compared.ts`    | compares between providers what nothing proves                                 |
@@ -22,7 +22,7 @@ import type { BlockRange } from "../../../domain/outbox/Confirmation.ts"
 import { Attempts } from "../../../platform/telemetry/Retry.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
-import { l1Alarm, untilAnswered } from "../Waiting.ts"
+import { l1Alarm, untilAnswered } from "../AwaitL1.ts"
 import { Width } from "./Width.ts"
 
 /** One request for the events from block `from` to `to`, inclusive, in order. */

@@ -9,7 +9,7 @@
  */
 import { Effect } from "effect"
 import { uptime } from "../../../platform/time/Uptime.ts"
-import { Health } from "./Health.ts"
+import { Health } from "./ProviderHealth.ts"
 import type { RpcRequest } from "./Provider.ts"
 import { failure, isEmpty, paramsOf, readsState, type Reply } from "./Replies.ts"
 

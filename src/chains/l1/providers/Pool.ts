@@ -7,7 +7,7 @@ import { uptime } from "../../../platform/time/Uptime.ts"
 import { type Expectations, latestBlock, Upstream } from "./Upstream.ts"
 import { type Ask, HistoryMissing, type L1Refuses, type Provider, ProvidersFail, type RpcRequest } from "./Provider.ts"
 import { type Answer, failure, type FailureCause, isEmpty, isPassing, paramsOf, type Reply, type RpcPlace, type RpcBlock } from "./Replies.ts"
-import { Survey } from "./Survey.ts"
+import { Survey } from "./ProviderSurvey.ts"
 
 /** A provider and its reply. */
 export interface UpstreamReply<R extends Reply = Reply> {

@@ -2,7 +2,7 @@
  * Finds the provider whose logs the contracts' state refutes, and rests it.
  *
  * The first refutation convicts nobody, because the logs came from several providers, and an omission may have passed.
- * It begins a trial: each request is then answered by one provider alone. If that reading is refuted too, its provider
+ * It begins a probation: each request is then answered by one provider alone. If that reading is refuted too, its provider
  * rests, and the next one is tried.
  *
  * Example: of the providers A and B, A invents a revert. The view reads again, from A alone, and is refuted again. So A
@@ -24,7 +24,7 @@ export interface LogProviders {
   readonly confirmed: Effect.Effect<void>
 }
 
-/** How long a provider rests, and how long a trial lasts after the last refutation. */
+/** How long a provider rests, and how long a probation lasts after the last refutation. */
 const rest = Duration.minutes(15)
 
 const isWithinRest = (since: number | undefined, now: number): boolean => {
@@ -48,7 +48,7 @@ export class Suspects implements LogProviders {
   }
 
   /** Whether no provider may add logs to those of another. */
-  readonly areOnTrial: Effect.Effect<boolean> = Effect.map(uptime, (now) => isWithinRest(this.#refutedAt, now))
+  readonly areOnProbation: Effect.Effect<boolean> = Effect.map(uptime, (now) => isWithinRest(this.#refutedAt, now))
 
   gave(upstream: Upstream): void {
     this.#sources.add(upstream)

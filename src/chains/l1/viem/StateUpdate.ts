@@ -12,8 +12,8 @@ import { rulesInOffice } from "../contracts/MarketCheck.ts"
 import { readParameters } from "../contracts/OfficeParameters.ts"
 import { isRefusal, revisionOf } from "../contracts/Revisions.ts"
 import type { L1, L1Unavailable } from "../L1.ts"
-import type { Office } from "../Office.ts"
-import { type BlockTag, nextTurn } from "../PendingBlock.ts"
+import type { Office } from "../office/Office.ts"
+import { type BlockTag, nextTurn } from "../account/PendingBlock.ts"
 import { ask, Count } from "./Clients.ts"
 
 export const takesProofs = (

@@ -4,7 +4,7 @@
 import { Effect, identity } from "effect"
 import type { PublicClient } from "viem"
 import { Wei } from "../../../domain/Amount.ts"
-import type { SignalStanding } from "../../../domain/fees/FlagPolicy.ts"
+import type { SignalState } from "../../../domain/fees/FlagPolicy.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import { readOwed } from "../account/ProverFunds.ts"
 import { feeSignalAbi, rewardVaultAbi } from "../contracts/abi.ts"
@@ -28,7 +28,7 @@ const signalAt = (
   client: PublicClient,
   { feeSignal, provers, sender, vault }: VaultOptions,
   { number }: L1Block
-): Effect.Effect<SignalStanding, L1Unavailable> =>
+): Effect.Effect<SignalState, L1Unavailable> =>
   ask("FeeSignal", async () => {
     const get = gettersOf(feeSignalAbi, feeSignal)
     const { own, petitioned, ...stored } = await readAt(client, number, {

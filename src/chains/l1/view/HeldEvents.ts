@@ -2,7 +2,7 @@
  * Keeps the checkpoints and validator sets of a reading from their listener until that reading is confirmed. A view
  * forgets those that are settled, and a validator needs them all.
  */
-import type { L1Event } from "../Events.ts"
+import type { L1Event } from "../logs/Events.ts"
 import type { EventBlock } from "./RecentBlocks.ts"
 import type { Reading } from "./ViewCheck.ts"
 

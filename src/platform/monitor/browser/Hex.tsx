@@ -2,7 +2,7 @@
  * An address or a transaction on L1, in short. It links to the chain's block explorer, or else opens on a click.
  */
 import { signal, useSignal } from "@preact/signals"
-import { shortAddress } from "./Format.ts"
+import { shortAddress } from "./Readable.ts"
 import { devnetName } from "../../../domain/DevnetNames.ts"
 
 /** The page sets L1's chain id once it is known. */

@@ -4,7 +4,7 @@
 import { type ComponentChildren, createContext, type VNode } from "preact"
 import { useContext } from "preact/hooks"
 import { gravestFirst, isBlocking, type ShownAlarm, type Verdict } from "../Health.ts"
-import { clockTime, sentence } from "./Format.ts"
+import { clockTime, sentence } from "./Readable.ts"
 import { Prose } from "./Prose.tsx"
 
 /** The levels differ in their signs, too, for readers who do not see colours. */

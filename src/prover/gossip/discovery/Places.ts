@@ -4,7 +4,7 @@
  *
  * A range is a /16 of IPv4, or a /32 of IPv6. Each registered prover can claim one peer. Among the peers that dial the
  * node, bootstrap peers are never dropped for a newcomer, nor are provers while they hold at most three quarters of the
- * connections (`../libp2p/Admission.ts`).
+ * connections (`../libp2p/InboundLimits.ts`).
  */
 import type { PeerId } from "../ProofGossip.ts"
 

@@ -4,7 +4,7 @@
 import { Effect, Option, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
-import { askParameters } from "../../../chains/l1/RulesInOffice.ts"
+import { askParameters } from "../../../chains/l1/office/RulesInOffice.ts"
 import { rulesOf } from "../../../domain/contracts/MarketRules.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import { fullUpdateCost } from "../../../domain/fees/MarketSizing.ts"

@@ -3,7 +3,7 @@
  */
 import { Result } from "effect"
 import type { ProvenPage } from "../../../chains/l1/logs/ProvenPages.ts"
-import { afterEvents, type Count, tallyOf } from "../../../chains/l1/logs/Tally.ts"
+import { afterEvents, type Count, tallyOf } from "../../../chains/l1/logs/Completeness.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import type { Entry, TallyBefore } from "../../public/History.ts"
 

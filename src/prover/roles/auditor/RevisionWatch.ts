@@ -4,7 +4,7 @@
 import { Effect, Stream } from "effect"
 import { L1 } from "../../../chains/l1/L1.ts"
 import { type Rollup, RollupView } from "../../../chains/l1/RollupView.ts"
-import { askRevision } from "../../../chains/l1/RulesInOffice.ts"
+import { askRevision } from "../../../chains/l1/office/RulesInOffice.ts"
 import { isKnownRevision } from "../../../domain/contracts/Revision.ts"
 import { Alarms } from "../../../platform/telemetry/Alarms.ts"
 

@@ -4,7 +4,7 @@
  */
 import { Clock, Effect } from "effect"
 import type { Address } from "../../../domain/Hash.ts"
-import type { Hint } from "../../../domain/planning/Hint.ts"
+import type { Hint } from "../../../domain/planning/peers/Hint.ts"
 import { type HintDomain, makeHintCheck, vouchedKeysOf } from "../../gossip/HintSignature.ts"
 import { type HintMessage, maxHintTime } from "../../gossip/Messages.ts"
 import type { Verdict } from "../../gossip/ProofGossip.ts"

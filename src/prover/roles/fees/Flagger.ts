@@ -62,20 +62,20 @@ export const makeFlagger = Effect.fnUntraced(function*(options: FlagOptions, sig
     }
 
     // 2. Was a flag sent in this epoch that L1 has not counted?
-    const standing = yield* signal
-    const key = `${l1.feeSignal}/${standing.epoch}`
+    const signalState = yield* signal
+    const key = `${l1.feeSignal}/${signalState.epoch}`
     const sent = yield* store.outgoing("flag", key)
-    if (Option.isSome(sent) && !standing.flagged) {
-      return { _tag: "FlagSent", epoch: standing.epoch, again: sent.value.state !== "pending" } satisfies Flagging
+    if (Option.isSome(sent) && !signalState.flagged) {
+      return { _tag: "FlagSent", epoch: signalState.epoch, again: sent.value.state !== "pending" } satisfies Flagging
     }
 
     // 3. Would the signal count a flag now?
     const { beyond, block, updatedAt } = yield* rollup.present
     wantedSince ??= block.timestamp
     const clock = { signalIdle, now: block.timestamp, idleSince: idleSince({ open: beyond, updatedAt }) }
-    const epoch = lateFlagIn(standing, { ...clock, header }, options)
+    const epoch = lateFlagIn(signalState, { ...clock, header }, options)
     if (Result.isFailure(epoch)) {
-      const round = petitionIn(standing, epoch.failure, { updatedAt, wantedSince })
+      const round = petitionIn(signalState, epoch.failure, { updatedAt, wantedSince })
       if (round !== undefined) yield* petition(round)
       return epoch.failure
     }

@@ -4,7 +4,7 @@
  */
 import { Effect, type LogLevel } from "effect"
 import type { Obstacle } from "../../../domain/outbox/Obstacle.ts"
-import type { OutboxBusy } from "../../../domain/outbox/Activity.ts"
+import type { OutboxBusy } from "../../../domain/outbox/OutboxActivity.ts"
 import { type Alarms, isBlocked } from "../../../platform/telemetry/Alarms.ts"
 import { Attempts } from "../../../platform/telemetry/Retry.ts"
 

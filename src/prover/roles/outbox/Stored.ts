@@ -5,13 +5,13 @@
 import { Effect, Option } from "effect"
 import type { L1Unavailable } from "../../../chains/l1/L1.ts"
 import { firstSeen } from "../../../domain/FirstSeen.ts"
-import type { OutboxBusy } from "../../../domain/outbox/Activity.ts"
+import type { OutboxBusy } from "../../../domain/outbox/OutboxActivity.ts"
 import { day } from "../../../domain/outbox/Budget.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 import type { Fence } from "../../store/Fence.ts"
 import type { TransactionUnreadable } from "../../store/Store.ts"
-import { recentAccount } from "./Facts.ts"
+import { recentAccount } from "./OutboxFacts.ts"
 import { holdBack, type Sender } from "./Sender.ts"
 
 type Stored<A> = Effect.Effect<A, OutboxBusy | L1Unavailable, Fence>

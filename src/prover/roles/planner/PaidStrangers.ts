@@ -5,7 +5,7 @@
 import { Effect } from "effect"
 import type { L1 } from "../../../chains/l1/L1.ts"
 import type { Address } from "../../../domain/Hash.ts"
-import type { LeafPayments } from "../../../domain/planning/Sharing.ts"
+import type { LeafPayments } from "../../../domain/planning/sharing/Sharing.ts"
 
 export class PaidStrangers {
   readonly #l1: Pick<L1["Service"], "reputationOf">

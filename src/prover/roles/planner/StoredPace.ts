@@ -2,7 +2,7 @@
  * Keeps the node's measured pace in the store, so that a restart neither lets a slow node book nor delays a fast one.
  */
 import { Effect, Option, Schema } from "effect"
-import { PaceRecord } from "../../../domain/planning/LeaderPace.ts"
+import { PaceRecord } from "../../../domain/planning/sharing/LeaderPace.ts"
 import { inJson } from "../../store/Rows.ts"
 import { Store } from "../../store/Store.ts"
 

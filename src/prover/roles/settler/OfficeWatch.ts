@@ -5,7 +5,7 @@
 import { Context, Effect, Equal, Option, Predicate, Schedule, Stream } from "effect"
 import { L1, type L1Unavailable, systemIdOf } from "../../../chains/l1/L1.ts"
 import type { RollupState } from "../../../chains/l1/RollupState.ts"
-import { findSystemId } from "../../../chains/l1/SystemIds.ts"
+import { findSystemId } from "../../../chains/l1/office/SystemIds.ts"
 import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
 import type { Address } from "../../../domain/Hash.ts"
 import { allSystems, type ProofSystem } from "../../../proofs/ProofSystem.ts"

@@ -3,7 +3,7 @@
  */
 import { Clock, Effect } from "effect"
 import type { BlockHash, TransactionHash } from "../../../domain/Hash.ts"
-import type { OutboxActivity } from "../../../domain/outbox/Activity.ts"
+import type { OutboxActivity } from "../../../domain/outbox/OutboxActivity.ts"
 import type { Outgoing } from "../../../domain/outbox/Outgoing.ts"
 import type { UpdatePlan } from "../../../domain/settling/UpdatePlan.ts"
 import { reached } from "../../../platform/telemetry/Traces.ts"

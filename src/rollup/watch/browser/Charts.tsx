@@ -3,9 +3,9 @@
  */
 import type { VNode } from "preact"
 import { spanText } from "../../../domain/SpanText.ts"
-import { sentence } from "../../../platform/monitor/browser/Format.ts"
+import { sentence } from "../../../platform/monitor/browser/Readable.ts"
 import { Panel } from "../../../platform/monitor/browser/Parts.tsx"
-import { unitIn, wayOf, windowText } from "../Figures.ts"
+import { unitIn, wayOf, windowText } from "../SummaryText.ts"
 import type { Summary, WaitHistory } from "../Status.ts"
 import { countText } from "../../../domain/BatchWords.ts"
 

@@ -4,12 +4,12 @@
 import type { VNode } from "preact"
 import { Crown } from "../../../platform/monitor/browser/Crown.tsx"
 import { speciesOf } from "../../../platform/monitor/browser/Species.ts"
-import { sentence } from "../../../platform/monitor/browser/Format.ts"
+import { sentence } from "../../../platform/monitor/browser/Readable.ts"
 import { Hex } from "../../../platform/monitor/browser/Hex.tsx"
 import { Panel } from "../../../platform/monitor/browser/Parts.tsx"
 import { Prose } from "../../../platform/monitor/browser/Prose.tsx"
 import { isBlocking, type ShownAlarm } from "../../../platform/monitor/Health.ts"
-import { type Figure, proverCells, proverColumns, proversText } from "../Figures.ts"
+import { type Figure, proverCells, proverColumns, proversText } from "../SummaryText.ts"
 import type { Summary } from "../Status.ts"
 
 interface FigurePanelsProps {

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Option } from "effect"
 import { TestClock } from "effect/testing"
 import { pad, toHex } from "viem"
-import { makeEarningsSources } from "../../../../src/chains/l1/EarningsSources.ts"
+import { makeEarningsSources } from "../../../../src/chains/l1/providers/EarningsSources.ts"
 import { readEvents } from "../../../../src/chains/l1/logs/Pages.ts"
 import { L1 } from "../../../../src/chains/l1/L1.ts"
 import { lastingClient } from "../../../../src/chains/l1/L1Client.ts"
@@ -152,7 +152,7 @@ it.effect("a validator reads its old checkpoints past a crowd, without its logs"
     const logs = generatedLogs([copies(80_000, "Funded"), ...debts])
     const added = []
     const store = {
-      standing: { confirmed: { header: { number: 0 } } },
+      syncStatus: { confirmed: { header: { number: 0 } } },
       liveAfter: () => Effect.succeed({ number: 8, parent: "unknown" }),
       isLive: () => Effect.succeed(false),
       addAncestors: (_, seen) => Effect.sync(() => added.push(seen))

@@ -4,7 +4,7 @@
  */
 import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { findUpdate } from "../../../../src/chains/l1/account/History.ts"
+import { findUpdate } from "../../../../src/chains/l1/account/HistoryQueries.ts"
 import { accountPages } from "../../../../src/chains/l1/books/AccountPages.ts"
 import { commandClient, withL1Client } from "../../../../src/chains/l1/L1Client.ts"
 import { openHistory } from "../../../../src/chains/l1/logs/Commands.ts"

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { toHex } from "viem"
-import { makeEarningsSources } from "../../../../src/chains/l1/EarningsSources.ts"
+import { makeEarningsSources } from "../../../../src/chains/l1/providers/EarningsSources.ts"
 import { ProviderOf } from "../../../../src/chains/l1/providers/HttpProvider.ts"
 import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
 import { blocksOf } from "../../../../src/chains/l1/providers/Replies.ts"

@@ -1,7 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber, Option } from "effect"
 import { TestClock } from "effect/testing"
-import { nextTurn } from "../../../../src/chains/l1/PendingBlock.ts"
+import { nextTurn } from "../../../../src/chains/l1/account/PendingBlock.ts"
 import { Pool } from "../../../../src/chains/l1/providers/Pool.ts"
 import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
 import { Upstream } from "../../../../src/chains/l1/providers/Upstream.ts"

@@ -116,7 +116,7 @@ const answerToAll = (...results: ReadonlyArray<ReadonlyArray<bigint>>) =>
     result: results.map((words) => ({ success: true, returnData: concat(words.map((word) => toHex32(word))) }))
   })
 
-/** In the order of the getters in `viem/Facts.ts`. */
+/** In the order of the getters in `viem/StoredFacts.ts`. */
 const registryFacts = [[5n], [0n], [0n], [0n, 4n], [BigInt(prover(102))], [0n, 0n]]
 const updateFacts = [[5n, 5n], [5n, 5n], [0n], [0n]]
 const otherFacts = [[5n], [5n], [5n], [5n], [5n, 5n, 0n, 0n, 1n, 0n], [1n], [5n], [0n], [1n], [12n], [1_000_000n], [900_000n]]

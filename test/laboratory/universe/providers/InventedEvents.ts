@@ -2,7 +2,7 @@
  * Events that the contracts never emitted, one for each kind. Each fits the state of its block as well as it can, so
  * that only a comparison with the contracts shows it to be false.
  */
-import * as Events from "../../../../src/chains/l1/Events.ts"
+import * as Events from "../../../../src/chains/l1/logs/Events.ts"
 import { BlockRef } from "../../../../src/domain/Block.ts"
 import { Checkpoint } from "../../../../src/domain/Checkpoint.ts"
 import { generationOf } from "../../../../src/domain/contracts/Registry.ts"

@@ -8,7 +8,7 @@
 import { Effect, Option } from "effect"
 import { numberToHex, stringToHex } from "viem/utils"
 import type { TransactionHash } from "../../../../src/domain/Hash.ts"
-import type { L1Event } from "../../../../src/chains/l1/Events.ts"
+import type { L1Event } from "../../../../src/chains/l1/logs/Events.ts"
 import { ProviderError, type RpcRequest } from "../../../../src/chains/l1/providers/Provider.ts"
 import { paramsOf } from "../../../../src/chains/l1/providers/Replies.ts"
 import { deploymentBlock, type ModelBlock, type ModelChain, modelContracts } from "../../../../src/laboratory/ModelChain.ts"

@@ -5,7 +5,7 @@
 import { Effect, Result } from "effect"
 import { decodeFunctionData, getContractAddress, keccak256, numberToHex, parseTransaction } from "viem"
 import { checkpointRegistryAbi, stateUpdateAbi } from "../../../../src/chains/l1/contracts/abi.ts"
-import { decodeValidators } from "../../../../src/chains/l1/EventDecoder.ts"
+import { decodeValidators } from "../../../../src/chains/l1/logs/EventDecoder.ts"
 import { ProviderError } from "../../../../src/chains/l1/providers/Provider.ts"
 import { type Checkpoint, QuorumCertificate } from "../../../../src/domain/Checkpoint.ts"
 import { step } from "../../../../src/domain/contracts/Settlement.ts"

@@ -20,7 +20,7 @@ const readingOf = (blocks) => {
   const { office, parameters, registry, systems, vault } = state
   const seen = observe(state, timestamp, [])
   const head = registry.records.get(registry.headId)
-  const standing = {
+  const l1State = {
     stateUpdate: office.stateUpdate,
     headId: registry.headId,
     head: { number: head.number, registeredAt: millis(head.registeredAt) },
@@ -48,7 +48,7 @@ const readingOf = (blocks) => {
     owed: seen.owed
   }
   const l1 = { block: number, time: millis(timestamp), baseFeeWei: baseFee }
-  return { l1, standing, events: blocks.flatMap(({ events }) => events), eventsUntil: l1.time, account: null, samples: [] }
+  return { l1, l1State, events: blocks.flatMap(({ events }) => events), eventsUntil: l1.time, account: null, samples: [] }
 }
 
 /** Since when a validator has had a final block after the tip, by the hash of that block. */

@@ -2,7 +2,7 @@
  * What a node's roles say during a scenario.
  */
 import { Effect, type Scope, Stream } from "effect"
-import type { Hold } from "../../../../src/domain/outbox/Activity.ts"
+import type { Hold } from "../../../../src/domain/outbox/OutboxActivity.ts"
 import type { PlannerView } from "../../../../src/domain/planning/PlannerView.ts"
 import { explainActivity } from "../../../../src/domain/settling/Activity.ts"
 import { Settler } from "../../../../src/prover/roles/settler/Settler.ts"

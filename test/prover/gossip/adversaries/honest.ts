@@ -15,7 +15,7 @@ import { type CutOff, ProofGossip } from "../../../../src/prover/gossip/ProofGos
 import { ProofExchange } from "../../../../src/prover/roles/exchange/ProofExchange.ts"
 import { ExchangePace } from "../../../../src/prover/roles/exchange/ExchangePace.ts"
 import { ModelChain } from "../../../../src/laboratory/ModelChain.ts"
-import { defaultHintRules } from "../../../../src/domain/planning/Hint.ts"
+import { defaultHintRules } from "../../../../src/domain/planning/peers/Hint.ts"
 import { makeOperator } from "../../../laboratory/simulation/EagerOperator.ts"
 import { layer, type Operator } from "../../../../src/laboratory/Simulation.ts"
 import type { Gossip } from "../conformance.ts"

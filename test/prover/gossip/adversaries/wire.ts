@@ -2,7 +2,7 @@
 import type { Stream } from "@libp2p/interface"
 import { multiaddr } from "@multiformats/multiaddr"
 import { Effect } from "effect"
-import { topicOf } from "../../../../src/prover/gossip/libp2p/Node.ts"
+import { topicOf } from "../../../../src/prover/gossip/libp2p/Libp2pNode.ts"
 import type { Gossip } from "../conformance.ts"
 import { addressOf, type BarePeer, domain } from "../peers.ts"
 

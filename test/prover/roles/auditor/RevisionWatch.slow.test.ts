@@ -1,7 +1,7 @@
 /** A node asks for an update at a revision that it does not know, and never calls that a loss of money. */
 import { assert } from "@effect/vitest"
 import { Effect, Layer, Result, Stream } from "effect"
-import { Credited } from "../../../../src/chains/l1/Events.ts"
+import { Credited } from "../../../../src/chains/l1/logs/Events.ts"
 import { L1 } from "../../../../src/chains/l1/L1.ts"
 import { L1PollInterval } from "../../../../src/chains/l1/view/Follower.ts"
 import { presentRevision } from "../../../../src/domain/contracts/Revision.ts"

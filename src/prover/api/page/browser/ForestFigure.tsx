@@ -3,7 +3,7 @@
  */
 import { computed, signal, useSignalEffect } from "@preact/signals"
 import { useEffect, useRef } from "preact/hooks"
-import { chain, node, scene, unit, work } from "./Connection.ts"
+import { chain, node, scene, unit, work } from "./NodeStream.ts"
 import { Legend } from "./Legend.tsx"
 import { Painter } from "./Painter.ts"
 import { type Tree, treesOver } from "./Scene.ts"

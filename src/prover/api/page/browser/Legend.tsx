@@ -1,7 +1,7 @@
 /**
  * What the marks of the forest mean.
  */
-import { unit } from "./Connection.ts"
+import { unit } from "./NodeStream.ts"
 
 const marks = [
   ["waits for a proof", <rect x="2" y="7" width="16" height="7" />],

@@ -5,10 +5,10 @@ import { useSignal } from "@preact/signals"
 import type { VNode } from "preact"
 import { ether } from "../../../../domain/AmountText.ts"
 import type { Profit as ProfitSchema, Purpose } from "../../../../domain/outbox/Profit.ts"
-import { clockTime } from "../../../../platform/monitor/browser/Format.ts"
+import { clockTime } from "../../../../platform/monitor/browser/Readable.ts"
 import { Panel } from "../../../../platform/monitor/browser/Parts.tsx"
 import { profitCaveats } from "../../Verdict.ts"
-import { earnings } from "./Connection.ts"
+import { earnings } from "./NodeStream.ts"
 import { Ether } from "./Ether.tsx"
 
 type Profit = typeof ProfitSchema.Encoded

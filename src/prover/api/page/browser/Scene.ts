@@ -3,7 +3,7 @@
  *
  * Nothing is laid out: x is the block, and y follows from the number of blocks.
  */
-import type { State } from "./Connection.ts"
+import type { State } from "./NodeStream.ts"
 
 type Forest = State["forest"]
 export type Block = Forest["blocks"][number]

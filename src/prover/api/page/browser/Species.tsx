@@ -1,7 +1,7 @@
 /**
  * Names provers, and tells this node from the others.
  */
-import { node } from "./Connection.ts"
+import { node } from "./NodeStream.ts"
 import { Crown } from "../../../../platform/monitor/browser/Crown.tsx"
 import { devnetName } from "../../../../domain/DevnetNames.ts"
 import { chainId, Hex, proverName } from "../../../../platform/monitor/browser/Hex.tsx"

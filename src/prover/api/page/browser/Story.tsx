@@ -2,8 +2,8 @@
  * The story of a block in words: who proved it, when, what it paid, and in which update.
  */
 import { ether } from "../../../../domain/AmountText.ts"
-import { earnings, type State, unit } from "./Connection.ts"
-import { clockTime, whole } from "../../../../platform/monitor/browser/Format.ts"
+import { earnings, type State, unit } from "./NodeStream.ts"
+import { clockTime, whole } from "../../../../platform/monitor/browser/Readable.ts"
 import { Hex } from "../../../../platform/monitor/browser/Hex.tsx"
 import { type Block, blockOf, type Scene, type Tree, treesOver, updateOf } from "./Scene.ts"
 import { nameOf, Prover } from "./Species.tsx"

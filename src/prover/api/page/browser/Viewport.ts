@@ -1,7 +1,7 @@
 /**
  * Which blocks of the proof forest are in view, and where each block and tree is on the canvas.
  */
-import type { State } from "./Connection.ts"
+import type { State } from "./NodeStream.ts"
 import { levelOf, type Scene, type Tree } from "./Scene.ts"
 
 /** A block, and the tree over it. */

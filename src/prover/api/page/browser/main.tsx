@@ -3,7 +3,7 @@
  */
 import { computed, effect } from "@preact/signals"
 import { render } from "preact"
-import { connect, goneSince, node, peers, scene } from "./Connection.ts"
+import { connect, goneSince, node, peers, scene } from "./NodeStream.ts"
 import { ForestFigure } from "./ForestFigure.tsx"
 import { Figures, titleOf } from "../../../../platform/monitor/browser/Parts.tsx"
 import { Health, verdict } from "./Health.tsx"

@@ -1,0 +1,24 @@
+/**
+ * Asks L1 which fork's gas costs apply.
+ */
+import { Effect } from "effect"
+import type { PublicClient } from "viem"
+import { forkOfBlock, type L1Fork, newestFork } from "../../../domain/fees/ForkGas.ts"
+import { readL1, withL1Client } from "../L1Client.ts"
+import type { ProviderUrls } from "../Providers.ts"
+
+export interface PresentFork {
+  readonly fork: L1Fork
+  /** Whether L1 has not told it. */
+  readonly isForkAssumed: boolean
+}
+
+export const assumedFork: PresentFork = { fork: newestFork, isForkAssumed: true }
+
+export const readFork = async (client: PublicClient): Promise<L1Fork> => forkOfBlock(await client.getBlock())
+
+export const presentFork = (l1: { readonly chainId: number; readonly url: ProviderUrls }): Effect.Effect<PresentFork> =>
+  withL1Client(readL1("reading L1's fork", readFork), l1).pipe(
+    Effect.timeout("10 seconds"),
+    Effect.match({ onSuccess: (fork) => ({ fork, isForkAssumed: false }), onFailure: () => assumedFork })
+  )

@@ -1,0 +1,64 @@
+/**
+ * Follows the parameters across an upgrade (ST-10). A node keeps running with the `join.json` that it has, and a
+ * successor may have other deadlines, bonuses and refunds than that file says.
+ */
+import { Array, Effect } from "effect"
+import type { ProtocolParameters } from "../../../domain/contracts/ProtocolParameters.ts"
+import { presentRevision } from "../../../domain/contracts/Revision.ts"
+import type { Address } from "../../../domain/Hash.ts"
+import type { L1, L1Unavailable } from "../L1.ts"
+import type { Deed, RollupState } from "../RollupState.ts"
+
+type Port = Pick<L1["Service"], "deployedParameters" | "revision">
+type Office = Pick<RollupState, "predecessors" | "successor">
+
+/**
+ * While a successor is named, the file may already be the successor's. And no file says whether led runs are booked,
+ * or still rotate (ST-12).
+ */
+const isAsConfigured = ({ predecessors, successor }: Office, { market }: ProtocolParameters): boolean =>
+  predecessors === 0 && successor === null && !market?.leadTime
+
+/** The parameters of the state update in office. */
+export const askParameters = (
+  { deployedParameters }: Port,
+  office: Office,
+  configured: ProtocolParameters
+): Effect.Effect<ProtocolParameters, L1Unavailable> =>
+  isAsConfigured(office, configured) || deployedParameters === undefined
+    ? Effect.succeed(configured)
+    : deployedParameters(configured)
+
+/** The same, as far as L1 answers. */
+export const parametersInOffice = (l1: Port, office: Office, configured: ProtocolParameters): Effect.Effect<ProtocolParameters> =>
+  Effect.orElseSucceed(askParameters(l1, office, configured), () => configured)
+
+/** No file says which revision a state update has. `which` is its address, or the number of its predecessors. */
+export const askRevision = ({ revision }: Port, which: Address | number): Effect.Effect<number, L1Unavailable> => {
+  return revision?.(which) ?? Effect.succeed(presentRevision)
+}
+
+export interface PayingRules {
+  readonly parameters: ProtocolParameters
+  readonly revision: number
+}
+
+/**
+ * The rules of the state update that paid a transaction. Neither the file nor the one in office need have them.
+ * If an earlier version has stored the transaction, any of the rollup's state updates may have paid it.
+ */
+export const rulesOfDeed = (
+  l1: Port,
+  office: Office,
+  configured: ProtocolParameters,
+  { update }: Deed
+): Effect.Effect<Array.NonEmptyReadonlyArray<PayingRules>, L1Unavailable> => {
+  const { deployedParameters } = l1
+  const isConfigured = update === null || deployedParameters === undefined || isAsConfigured(office, configured)
+  const rulesAt = (place: number): Effect.Effect<PayingRules, L1Unavailable> => {
+    const parameters = isConfigured ? Effect.succeed(configured) : deployedParameters(configured, place)
+    return Effect.all({ parameters, revision: askRevision(l1, place) })
+  }
+  const place = update === null ? office.predecessors : update.predecessors
+  return Effect.forEach(place === undefined ? Array.range(0, office.predecessors) : Array.of(place), rulesAt)
+}

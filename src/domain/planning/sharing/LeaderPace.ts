@@ -1,0 +1,103 @@
+/**
+ * Decides whether a node is fast enough to lead runs (OC-7). Times are in milliseconds.
+ *
+ * A run waits for its leader's last proofs, and L1 books again for every leader that settles, however late. So a slow
+ * node must stay out from the start. It books only if its proof of a usual block takes at most `leaderProofTime`.
+ *
+ * A bound that follows the peers' speed fails, because a rival can feign speed, and would then lead alone. A fixed
+ * bound fails if no prover meets it, because all runs are then an open race. So peers can only loosen the bound: a near
+ * equal of the fastest rival books too.
+ *
+ * A user can make blocks costly for a while. So a node that has been fast enough counts as such for a week, and any
+ * other node times itself again and again: see `SpeedTrials.ts`.
+ *
+ * Example, with a bound of 2 minutes. Beside a rival that needs 1 minute, a node that needs 3 does not book. If the
+ * fastest rival needs 2.5 minutes, both book.
+ *
+ * Known limit: a prover that has booked once leads for as long as it settles in time. A slow node can get that booking
+ * while batches are nearly empty, or while it hears no faster prover.
+ */
+import { Schema } from "effect"
+import type { Booking } from "../../contracts/Bookings.ts"
+import type { Address } from "../../Hash.ts"
+import { day, minute } from "../../SpanText.ts"
+import { nearEqual } from "../peers/EarliestFinish.ts"
+import type { Peers } from "../peers/Peers.ts"
+
+/** What a node keeps across a restart. */
+export const PaceRecord = Schema.Struct({
+  /** Its time for a usual block. Absent until it has finished a proof. */
+  pace: Schema.optionalKey(Schema.Finite),
+  /** When it last timed itself, and when it was last fast enough. */
+  timedAt: Schema.Finite,
+  passedAt: Schema.optionalKey(Schema.Finite)
+})
+export type PaceRecord = typeof PaceRecord.Type
+
+/** Why a node does not book. */
+export const TooSlow = Schema.Struct({
+  /** Its milliseconds for a usual block. `null` until it has timed a proof. */
+  pace: Schema.NullOr(Schema.Finite),
+  /** The rollup's `leaderProofTime`, in milliseconds. */
+  bound: Schema.Finite
+}).annotate({ identifier: "TooSlow" })
+export type TooSlow = typeof TooSlow.Type
+
+/** A pace is the median of seven proofs, so four quick ones correct it within the hour. */
+export const timedEvery = 12 * minute
+
+/** A node that has just started knows no rival's pace, and would take itself for the fastest. */
+const listensFor = 10 * minute
+
+/** After so long, only rivals that have booked count. Otherwise a fast one could keep every run without a leader. */
+const rivalsBookWithin = 60 * minute
+
+const passLasts = 7 * day
+
+/** @param rivals the paces of the other provers, as far as the node has timed them */
+export const isFastEnough = (pace: number, bound: number, rivals: ReadonlyArray<number>): boolean => {
+  return pace <= Math.max(bound, nearEqual * Math.min(...rivals))
+}
+
+export class LeaderPace {
+  readonly #me: Address
+  readonly #bound: number
+  readonly #startedAt: number
+  #record: PaceRecord | undefined
+
+  constructor(me: Address, bound: number, record: PaceRecord | undefined, now: number) {
+    this.#me = me
+    this.#bound = bound
+    this.#startedAt = now
+    this.#record = record
+  }
+
+  /** It is another object only after a change that is worth storing. */
+  get record(): PaceRecord | undefined {
+    return this.#record
+  }
+
+  /** Undefined if the node may book. */
+  tooSlow(now: number): TooSlow | undefined {
+    const { pace, passedAt = -Infinity } = this.#record ?? {}
+    const mayBook = now < passedAt + passLasts || (pace ?? Infinity) <= this.#bound
+    return mayBook ? undefined : { pace: pace ?? null, bound: this.#bound }
+  }
+
+  /** Notes the node's pace after a proof of its own. A leader that is silent for a moment is still a rival. */
+  timed(peers: Pick<Peers, "members" | "paces">, bookings: ReadonlyArray<Booking>, now: number): void {
+    const pace = peers.paces.of(this.#me).shown
+    if (pace === undefined || (this.tooSlow(now) === undefined && !this.isStale(now))) return
+    const heard = now < this.#startedAt + rivalsBookWithin ? peers.members(now) : []
+    const provers = [...heard.map(({ prover }) => prover), ...bookings.map(({ leader }) => leader)]
+    const rivals = provers.filter((prover) => prover !== this.#me).flatMap((rival) => peers.paces.of(rival).shown ?? [])
+    const knowsRivals = now >= this.#startedAt + listensFor
+    const passes = knowsRivals ? isFastEnough(pace, this.#bound, rivals) : pace <= this.#bound
+    this.#record = { ...this.#record, pace: Math.ceil(pace), timedAt: now, ...passes && { passedAt: now } }
+  }
+
+  /** The clock of the last process may have been ahead. */
+  isStale(now: number): boolean {
+    return Math.abs(now - (this.#record?.timedAt ?? -Infinity)) >= timedEvery
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * Tries a control host's dependencies, while none of its roles may need them.
+ */
+import { Effect, Option } from "effect"
+import { l1Alarm } from "../../chains/l1/AwaitL1.ts"
+import { L1 } from "../../chains/l1/L1.ts"
+import { RollupView } from "../../chains/l1/RollupView.ts"
+import { askingLedger } from "../../chains/ledger/LedgerFollower.ts"
+import { LedgerSource } from "../../chains/ledger/LedgerSource.ts"
+import type { Condition } from "../../domain/Condition.ts"
+import type { Dependency } from "../../domain/conditions/Dependencies.ts"
+
+/** Returns undefined if the dependency works. */
+export type Probe = Effect.Effect<Condition | undefined>
+
+/** A host has no probe for a dependency that its operator does not use, such as a remote signer. */
+export type Probes = Readonly<Partial<Record<Dependency, Probe | undefined>>>
+
+const answerWithin = "1 minute"
+
+const orSilent = (silence: Condition) => (probe: Probe): Probe => Effect.timeoutOrElse(probe, { duration: answerWithin, orElse: () => Effect.succeed(silence) })
+
+/** Providers often refuse only one kind of request. */
+const l1Probe = (l1: L1["Service"]): Probe =>
+  l1.latest.pipe(
+    Effect.flatMap(({ number }) => Effect.all([l1.events(number, number, ["StateUpdated"]), l1.gasMarket, l1.pendingNonce, l1.turn])),
+    Effect.match({ onSuccess: () => undefined, onFailure: l1Alarm }),
+    orSilent({ _tag: "L1Unavailable", reason: `L1 did not answer within ${answerWithin}` })
+  )
+
+/** Asks for the witness of a block that waits, because a ledger may serve its headers and no witnesses. */
+const ledgerProbe = (ledger: LedgerSource["Service"], view: RollupView["Service"]): Probe =>
+  Effect.gen(function*() {
+    const rollup = Option.getOrUndefined(yield* Effect.timeoutOption(view.present, "1 second"))
+    const waiting = rollup?.beyond[0]?.checkpoint.number
+    yield* waiting === undefined ? ledger.genesis : ledger.witness(waiting)
+  }).pipe(
+    Effect.match({
+      onSuccess: () => undefined,
+      onFailure: (failure) => failure.exceededLimit === undefined ? askingLedger().alarm?.(failure) : undefined
+    }),
+    orSilent({ _tag: "LedgerUnavailable", reason: `it was silent for ${answerWithin}` })
+  )
+
+/** The probes of the ports that every control host has. */
+export const portProbes: Effect.Effect<Probes, never, L1 | LedgerSource | RollupView> = Effect.gen(function*() {
+  return { L1: l1Probe(yield* L1), "the ledger": ledgerProbe(yield* LedgerSource, yield* RollupView) }
+})
