@@ -8,7 +8,8 @@ import { race, type RaceOptions } from "./RaceModel.ts"
 import { type Bar, type BenchOptions, median } from "./Report.ts"
 
 /** So many blocks for each prover, and at least so many: a stream lasts much longer than the longest proof. */
-const [blocksForEach, leastBlocks] = [50, 500]
+const blocksForEach = 50
+const leastBlocks = 500
 /** So much of the time honest provers would be busy if nothing were wasted. */
 const load = 0.75
 
@@ -81,7 +82,9 @@ const measure = ({ atMost, killers, name, pace, strategy = "rendezvous", ...opti
       reference: best(all[0]!.reference.map((_, i) => all.flatMap(({ reference }) => reference[i]!)))
     }
   }
-  const [settleable, proven, usual] = [lagUntil("settleable"), lagUntil("proven"), lagUntil("usual")]
+  const settleable = lagUntil("settleable")
+  const proven = lagUntil("proven")
+  const usual = lagUntil("usual")
   const bar = (what: string, { planner, reference }: typeof proven, part: "median" | "p99"): ReadonlyArray<Bar> =>
     atMost === undefined ? [] : [{ id: `${name}: ${part} lag until ${what}`, value: rounded(planner[part] / reference[part]), unit: "x", atMost }]
   return {

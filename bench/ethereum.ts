@@ -118,7 +118,8 @@ const describe = ({ gasUsed, number, path, stateRoot }: RecordedBlock) => ({
 const measure = async ({ flags: { inputs }, progress }: BenchOptions): Promise<Measurements> => {
   if (inputs === undefined) throw new BadInput("name the folder of the recorded blocks with --inputs")
   const blocks = readRecordedBlocks(inputs, progress)
-  const [first, last] = [blocks[0]!, blocks.at(-1)!]
+  const first = blocks[0]!
+  const last = blocks.at(-1)!
   progress("building the prover, which takes minutes the first time")
   await buildKeys()
   const run = <A, E>(effect: Effect.Effect<A, E>) => Effect.runPromise(Effect.provideService(effect, References.MinimumLogLevel, "Error"))

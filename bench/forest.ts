@@ -54,7 +54,8 @@ const families: Readonly<Record<string, (size: ForestSize, drawn: Draw, nth: num
   mixed: (size, drawn, nth) => anyRange(size, drawn, nth, drawn.third < 0.5 ? short : undefined),
   /** Every block, every binary merge of neighbours, every merge of those, and so on; then again by another prover. */
   merges: ({ blocks }, _, nth) => {
-    let [width, place] = [1, nth]
+    let width = 1
+    let place = nth
     while (place >= Math.floor(blocks / width)) {
       place -= Math.floor(blocks / width)
       width = width < Math.min(widestMerge, blocks) ? 2 * width : 1
@@ -120,7 +121,8 @@ const measureFamily = (family: string, size: ForestSize, seed: number) => {
   const moved = { blocks: 0, forwards: 0, backwards: 0 }
   const replacing: Array<number> = []
   for (let move = 0; move < moves && forest.tip < forest.reach; move++) {
-    const [from, to] = [forest.tip, forest.heaviest(1)[0]!.to]
+    const from = forest.tip
+    const to = forest.heaviest(1)[0]!.to
     const moveTip = (tip: number) =>
       milliseconds(() => {
         forest.moveTip(tip)

@@ -22,7 +22,8 @@ const program = ({ progress, runs, seed }: BenchOptions) =>
   Effect.gen(function*() {
     const { blocks: executions, genesis } = fullBlocks(`bench/${seed}`, blockCount + distance)
     const headers = executions.map(({ block }) => block.header)
-    const [end, later] = [headers[blockCount - 1]!, headers[blockCount + distance - 1]!]
+    const end = headers[blockCount - 1]!
+    const later = headers[blockCount + distance - 1]!
     const system = yield* ProofSystem
     const prover = toAddress(privateKeyToAddress(Redacted.value(l1Accounts.proverKey)))
 

@@ -84,7 +84,9 @@ export const measureGrowth = async (
   const read = (own: boolean, count: number, value: (found: Found<"read">) => number) => median(livesOf(own, count).map(({ first }) => value(first)))
   const restarted = (own: boolean, count: number, value: (found: Found<"restart">) => number) =>
     median(livesOf(own, count).flatMap(({ restarts }) => restarts.map(value)))
-  const [young, before, old] = [updates[0]!, updates.at(-2)!, updates.at(-1)!]
+  const young = updates[0]!
+  const before = updates.at(-2)!
+  const old = updates.at(-1)!
   /** How the CPU of the first reading grows: 1 is linear. */
   const exponent = (own: boolean) => Math.log(read(own, old, ({ cpu }) => cpu) / read(own, before, ({ cpu }) => cpu)) / Math.log(old / before)
   const worstRead = (value: (found: Found<"read">) => number) => Math.max(read(true, old, value), read(false, old, value))

@@ -20,7 +20,8 @@ const domain = { chainId: 1n, stateUpdate: toAddress(pad("0x77", { size: 20 })) 
 const signerOf = (number: number) => makeHintSigner(domain, Redacted.make(pad(`0x${(number + 1).toString(16)}`, { size: 32 })))
 
 /** Waiting blocks, and the virtual seconds that are measured. */
-const [blocks, seconds] = [400, 60]
+const blocks = 400
+const seconds = 60
 
 /** Milliseconds of CPU that a node uses, with this number of registered provers, of which the first `heard` send hints. */
 const measureNode = async (seed: string, provers: number, heard: number, hintEvery: number) => {

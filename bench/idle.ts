@@ -17,7 +17,8 @@ const program = fileURLToPath(new URL("../src/main.ts", import.meta.url))
 const lignum = (...args: ReadonlyArray<string>) => runWatched([process.execPath, "--no-warnings", program, ...args], { signal: "INT" })
 
 /** Seconds: a start is not measured, and what follows is. */
-const [warmUp, measured] = [30, 120]
+const warmUp = 30
+const measured = 120
 
 const read = <A, I>(schema: Schema.Codec<A, I>, path: string) =>
   Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(path)).pipe(
@@ -62,7 +63,9 @@ const measure = Effect.fnUntraced(function*({ progress, runs }: BenchOptions) {
   yield* read(RpcFile, join(folder, "prover-1", rpcFile))
   yield* Effect.promise(() => createTestClient({ mode: "anvil", transport: http(operator.l1.url as string) }).setIntervalMining({ interval: 12 }))
 
-  const [config, data, key] = [join(folder, "idle.json"), join(folder, "idle"), join(folder, "idle.key")]
+  const config = join(folder, "idle.json")
+  const data = join(folder, "idle")
+  const key = join(folder, "idle.key")
   yield* writePrivateFile(key, Redacted.make(toHex(77n, { size: 32 })))
   yield* fs.writeFileString(config, yield* Schema.encodeEffect(NodeConfigJson)(yield* withDefaults(operator, data, key)))
   yield* lignum("node", "--config", config, "--json")

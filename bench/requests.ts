@@ -68,7 +68,8 @@ const measureDay = Effect.fnUntraced(function*(rollup: VirtualRollup, providers:
   const meter = new Meter()
   yield* rollup.startNode(Array.from({ length: providers }, (_, place) => meter.around(rollup.anvil, place)))
   yield* awaitTip(rollup, yield* rollup.tip)
-  const [tip, firstBlock] = [yield* rollup.tip, Math.max(...rollup.arrivals.keys())]
+  const tip = yield* rollup.tip
+  const firstBlock = Math.max(...rollup.arrivals.keys())
   meter.byMethod.clear()
   meter.credits.clear()
   yield* Effect.sleep(span)

@@ -68,7 +68,8 @@ const replay = Effect.fnUntraced(function*(rig: Rig, trace: ReadonlyArray<Traced
   return yield* Effect.forEach(
     trace,
     Effect.fnUntraced(function*({ gas, proofBytes, provingMillis }, i) {
-      const [arrivesAt, work] = [start + i * blockTime / factor, slowness * provingMillis / factor]
+      const arrivesAt = start + i * blockTime / factor
+      const work = slowness * provingMillis / factor
       yield* Effect.sleep(Math.max(arrivesAt - (yield* Clock.currentTimeMillis), 0))
       yield* rig.addBlock({ gas: BigInt(gas), data: { seconds: work / 1_000, proofBytes } })
       return { arrivesAt, work }

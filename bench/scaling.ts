@@ -13,7 +13,8 @@ const proofTime = 2_000
 /** Jobs that are submitted and not done, for each host: one that it does, and one for when that is done. */
 const inFlight = 2
 /** Proofs of each host before anything is measured, and those that are. */
-const [warmUp, rounds] = [2, 10]
+const warmUp = 2
+const rounds = 10
 
 const rounded = (value: number) => Number(value.toPrecision(4))
 
@@ -31,7 +32,8 @@ const rate = Effect.fnUntraced(function*({ jobs, nextJob }: Cluster, hosts: numb
   const times: Array<number> = []
   while (times.length < (warmUp + rounds) * hosts) times.push(yield* Queue.take(accepted))
   // From one proof of a host to its tenth after: how the hosts lie to each other does not matter then.
-  const [first, last] = [times[warmUp * hosts - 1]!, times[(warmUp + rounds) * hosts - 1]!]
+  const first = times[warmUp * hosts - 1]!
+  const last = times[(warmUp + rounds) * hosts - 1]!
   return (rounds * hosts * 1_000) / (last - first)
 }, Effect.scoped)
 

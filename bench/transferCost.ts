@@ -117,7 +117,8 @@ const groth16Gas = Effect.fnUntraced(function*(seed: number) {
     )
     return { gas: checkpoint + update, lost }
   })
-  const [small, large] = [yield* gasOf(few), yield* gasOf(many)]
+  const small = yield* gasOf(few)
+  const large = yield* gasOf(many)
   return { cpu: cpu / many, gas: [small.gas, large.gas, large.gas + ((large.gas - small.gas) / (many - few)) * (most - many)], lost: [small.lost, large.lost] }
 })
 

@@ -23,7 +23,8 @@ const restoreLinks = () => {
     forge: `@foundry-rs/forge-${process.platform}-${arch}`
   }
   for (const [program, name] of Object.entries(packages)) {
-    const [link, target] = [`${root}/node_modules/.bin/${program}`, `${name}/bin/${program}`]
+    const link = `${root}/node_modules/.bin/${program}`
+    const target = `${name}/bin/${program}`
     if (existsSync(link) || !existsSync(`${root}/node_modules/${target}`)) continue
     mkdirSync(dirname(link), { recursive: true })
     rmSync(link, { force: true })

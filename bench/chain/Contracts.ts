@@ -14,7 +14,8 @@ export const clientOf = (url: string) =>
     .extend(publicActions).extend(walletActions)
 
 const ever = { fromBlock: 0n, strict: true } as const
-const [settlementFund, leafCredit] = [2, 0]
+const settlementFund = 2
+const leafCredit = 0
 
 export class Contracts {
   readonly client: ReturnType<typeof clientOf>
@@ -86,7 +87,8 @@ export class Contracts {
     const events = await this.client.getContractEvents({ ...this.#vault, ...ever })
     const tipIn = (block: bigint): bigint =>
       events.flatMap((event) => event.eventName === "Credited" && event.blockNumber <= block ? [event.args.number] : []).at(-1) ?? 0n
-    let [fund, needless] = [0n, 0]
+    let fund = 0n
+    let needless = 0
     for (const event of events) {
       if (event.eventName === "Released" && event.args.reserve === settlementFund) fund -= event.args.amount
       if (event.eventName !== "Reserved" || event.args.reserve !== settlementFund) continue

@@ -26,7 +26,8 @@ const revertUnproven = async ({ contracts, contracts: { client, join } }: Networ
   await contracts.passTime(join.rollup.parameters.proofDeadline)
   await client.waitForTransactionReceipt({ hash: await client.writeContract({ ...call, functionName: "announceRevert" }) })
   await contracts.passTime(join.rollup.parameters.proofDeadline)
-  const [all, tip] = [await contracts.checkpoints(), await contracts.tip()]
+  const all = await contracts.checkpoints()
+  const tip = await contracts.tip()
   const oldest = all.findIndex(({ number }) => number > tip)
   await client.writeContract({ ...call, functionName: "revertUnproven", args: [all[oldest - 1]!, all[oldest]!] })
   await until("the revert", () => client.readContract({ ...contracts.registry, functionName: "generation" }))
@@ -42,7 +43,8 @@ export const revert: Act = async (network) => {
   await until("proofs that wait", async () => Math.min(await contracts.head(), ...provenBatches(network).slice(-1)) > await contracts.tip() + 8)
   await programs.kill("prover")
   // The kill may have come between the last proofs and the node's store.
-  const [tip, proofs] = [await contracts.tip(), provenBatches(network)]
+  const tip = await contracts.tip()
+  const proofs = provenBatches(network)
   const waiting = new Set(proofs.slice(0, -2).filter((batch) => batch > tip))
 
   const beforeTurns = await warnedBefore(network, "TurnsNear", idleFallback)

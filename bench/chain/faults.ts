@@ -26,7 +26,8 @@ export const lostMachines: Act = async (network, { missedIntervals }) => {
   await network.alarm("post1", "QuorumMissing", network.hostOf(0), network.hostOf(2))
   // The chain goes on before its validators do, so that checkpoints are missed.
   for (const i of [0, 2]) comet.start(i)
-  const [head, known] = [await contracts.head(), (await contracts.checkpoints()).length]
+  const head = await contracts.head()
+  const known = (await contracts.checkpoints()).length
   const missed = head + missedIntervals * checkpointInterval
   await until("the missed intervals", async () => (await network.batches(1, missed)).length > 0, 240 + 3 * (missed - head))
   const withTwo = (await contracts.checkpoints()).length - known
@@ -58,7 +59,8 @@ const forkNode = async (network: Network, mark: number): Promise<void> => {
 const leftOut = async (network: Network, name: string, firstWrong: () => Promise<number>): Promise<ReadonlyArray<Bar>> => {
   const { contracts } = network
   await Promise.any(["post0", "post1"].map((post) => network.alarm(post, "ValidatorFailing", network.hostOf(3))))
-  const [untilNamed, first] = [await contracts.checkpoints(), await firstWrong()]
+  const untilNamed = await contracts.checkpoints()
+  const first = await firstWrong()
   await network.settleMore()
   const signed = (await contracts.checkpoints()).filter(({ number, signers }) => number >= first && signers >> 3n === 1n)
   network.nodeProxy.change = network.validatorProxy.change = undefined
@@ -73,7 +75,8 @@ export const forkedNode: Act = async (network) => {
   const from = await network.contracts.tip()
   await forkNode(network, 0)
   const bars = await leftOut(network, "forked", async () => {
-    const [own, right] = [await network.batches(3, from), await network.batches(1, from)]
+    const own = await network.batches(3, from)
+    const right = await network.batches(1, from)
     return own.find(({ header }, i) => header.hash !== right[i]?.header.hash)!.header.number
   })
   const head = await network.contracts.head()

@@ -77,7 +77,8 @@ export const books: Act = async (network) => {
   await programs.kill("comet0", "comet2")
   for (const i of [0, 2]) comet.start(i, true)
   await until("the last checkpoint", async () => {
-    const [head, tip] = [await contracts.head(), await contracts.tip()]
+    const head = await contracts.head()
+    const tip = await contracts.tip()
     const next = await Promise.all([0, 1, 2].map((i) => network.batches(i, head + contracts.join.rollup.checkpointInterval)))
     return head === tip && next.filter(({ length }) => length > 0).length < 2
   })

@@ -80,8 +80,12 @@ export interface RecordedParts {
 
 export const partsOf = (file: Buffer): RecordedParts => {
   const reader = new Reader(file)
-  const [first, second] = [reader.section(), reader.section()]
-  const [nodes, codes, , ancestors] = [second.list(), second.list(), second.list(), second.list()]
+  const first = reader.section()
+  const second = reader.section()
+  const nodes = second.list()
+  const codes = second.list()
+  second.list()
+  const ancestors = second.list()
   return { block: first.bytes(), nodes, codes, ancestors }
 }
 

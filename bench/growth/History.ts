@@ -99,7 +99,8 @@ export const historyOf = ({ account, own, spacing, updates }: HistoryOptions) =>
 
   const updateLogs = (block: L1Block, update: number): ReadonlyArray<TimedLog> => {
     const log = logOf(block, updateHash(update))
-    const [from, to] = [rollupBlock((update - 1) * blocksPerUpdate), rollupBlock(update * blocksPerUpdate)]
+    const from = rollupBlock((update - 1) * blocksPerUpdate)
+    const to = rollupBlock(update * blocksPerUpdate)
     const blocks = Array.from({ length: blocksPerUpdate }, (_, i) => BlockNumber.make(from.number + 1 + i))
     const span = word(from.number + 1) + word(to.number)
     const list = (value: number | bigint | string) => word(blocksPerUpdate) + word(value).repeat(blocksPerUpdate)
@@ -124,7 +125,8 @@ export const historyOf = ({ account, own, spacing, updates }: HistoryOptions) =>
       return [logOf(block, hashOf(4, 0))("ValidatorSetChanged", [0], word(4) + word(64) + word(keys.length / 2) + keys), ...checkpointLogs(block, 0)]
     }
     // The checkpoint comes with the first of the update's L1 blocks, and the update with the last.
-    const [update, place] = [Math.ceil((number - deployedAt) / spacing), (number - deployedAt - 1) % spacing]
+    const update = Math.ceil((number - deployedAt) / spacing)
+    const place = (number - deployedAt - 1) % spacing
     if (number < deployedAt || update > updates) return []
     return [...(place === 0 ? checkpointLogs(block, update) : []), ...(place === spacing - 1 ? updateLogs(block, update) : [])]
   }

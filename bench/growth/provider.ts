@@ -45,7 +45,8 @@ const event = new Funded({
 export const readThrough = async ({ density, l1Blocks, provider }: LongRead, seed: number) => {
   const { away, failing, mostBlocks, mostLogs, perSecond } = provider
   const draws = seededRandom("growth/provider", seed)
-  let [requests, next] = [0, 1]
+  let requests = 0
+  let next = 1
   const reading = Effect.gen(function*() {
     let allowance = perSecond ?? 0
     let since = yield* Clock.currentTimeMillis

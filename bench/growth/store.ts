@@ -79,7 +79,8 @@ export const fillStore = async (file: string, updates: number, account: Address)
     { name }
   ) => name)
   const rows = () => Object.fromEntries(tables.map((name) => [name, number(`SELECT count(*) FROM ${name}`)]))
-  const [empty, before] = [bytes(), rows()]
+  const empty = bytes()
+  const before = rows()
   await open(Effect.gen(function*() {
     for (let update = 1; update <= count; update++) yield* settle(update, account)
     // Longer than anything that has ended is kept.

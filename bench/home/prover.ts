@@ -56,7 +56,8 @@ const judge: Judge = Effect.fnUntraced(function*(message, _, fetchFile) {
 })
 
 const makeMessage = (order: Order, now: number): GossipMessage => {
-  const [from, to] = [BlockNumber.make(order.block - 1), BlockNumber.make(order.block)]
+  const from = BlockNumber.make(order.block - 1)
+  const to = BlockNumber.make(order.block)
   if (order.kind === "hint") {
     return signer.sign({ capacity: 1, atoms: [{ from, to }], issuedAt: now, expiresAt: now + 30_000 })
   }

@@ -6,7 +6,9 @@ import { type Bar, type BenchOptions, type Measurements, median } from "../Repor
 import { startRig } from "../rig/Rig.ts"
 import type { RigNode } from "../rig/RigNode.ts"
 
-const [blocks, perUpdate, smallBytes] = [48, 16, 256]
+const blocks = 48
+const perUpdate = 16
+const smallBytes = 256
 
 const sum = (values: ReadonlyArray<number>): number => values.reduce((total, value) => total + value, 0)
 

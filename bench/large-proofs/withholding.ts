@@ -34,7 +34,8 @@ export const measureWithholding = Effect.fnUntraced(
     const proof = new Proof({ system: "stand-in", statement, bytes: "0x", files: [describeFile(file)] })
     const receiver = yield* start([])
     const { addresses } = yield* statusWhen(receiver, (status) => status.addresses.length > 0)
-    const [honest, withholder] = [yield* start(addresses), yield* start(addresses)]
+    const honest = yield* start(addresses)
+    const withholder = yield* start(addresses)
     const arrived = yield* Deferred.make<void>()
     yield* Effect.forkScoped(honest.serveFiles(() => Effect.succeedSome(file)))
     yield* Effect.forkScoped(withholder.serveFiles(() => Effect.never))

@@ -43,7 +43,8 @@ const terms: PlanTerms = {
   skew: 0
 }
 
-const [plansEvery, hintsEvery] = [2_000, 10_000]
+const plansEvery = 2_000
+const hintsEvery = 10_000
 
 export class Prover {
   readonly address: Address

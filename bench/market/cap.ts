@@ -64,11 +64,13 @@ const stallOf = Effect.fnUntraced(function*(setting: Setting, work: number, base
 })
 
 export const batchCap: Part = Effect.fnUntraced(function*(usual) {
-  const [before, after] = [busyChain(usual, 15e6, uncapped), busyChain(usual, 15e6, capped)]
+  const before = busyChain(usual, 15e6, uncapped)
+  const after = busyChain(usual, 15e6, capped)
   const rows: Array<Bar> = []
   for (const baseFee of [1, 100]) {
     const id = `15 million gas a block at ${baseFee} gwei`
-    const [without, withCap] = [yield* costADay(before, baseFee), yield* costADay(after, baseFee)]
+    const without = yield* costADay(before, baseFee)
+    const withCap = yield* costADay(after, baseFee)
     const bars: ReadonlyArray<Bar> = [
       { id: `${id}: a day without the cap`, value: without, unit: "ETH" },
       { id: `${id}: a day with the cap`, value: withCap / without, unit: "times that", atMost: 1.25 },

@@ -23,7 +23,8 @@ const figuresOf = ({ medianWait, perBlock, provers: [prover], settledBlocks, upd
 
 export const engines: Part = Effect.fnUntraced(function*(setting) {
   const both = varied(setting, { hours: 0.75, baseFee: 10 })
-  const [pure, nodes] = [figuresOf(yield* run(both)), figuresOf(yield* nodeEngine(marketOf(both)))]
+  const pure = figuresOf(yield* run(both))
+  const nodes = figuresOf(yield* nodeEngine(marketOf(both)))
   const value = 100 * Math.max(...pure.map((figure, i) => Math.abs(figure / nodes[i]! - 1)))
   return [{ id: "engines: largest difference", value, unit: "%", atMost: 5 }]
 })

@@ -58,7 +58,8 @@ const turnRows = Effect.fnUntraced(function*(name: string, setting: Setting): Ro
     const group = provers(setting, 3, { player: "turns-only", settling })
     return run(varied(setting, { hours: 50, baseFee: 1, provers: [group] }))
   }
-  const [clears, keeps] = [yield* inTurns({}), yield* inTurns({ blocksPerUpdate: 32, maxBlocks: 32 })]
+  const clears = yield* inTurns({})
+  const keeps = yield* inTurns({ blocksPerUpdate: 32, maxBlocks: 32 })
   const gain = 100 * (Number(keeps.provers[0]!.profitPerDay) / Number(clears.provers[0]!.profitPerDay) - 1)
   return [
     { id: `${name}, turns only: longest lag`, value: clears.longestWait / hour, unit: "h", atMost: longestLag },
@@ -69,7 +70,8 @@ const turnRows = Effect.fnUntraced(function*(name: string, setting: Setting): Ro
 export const gas: Part = Effect.fnUntraced(function*(usual, fees) {
   const rows: Array<Bar> = []
   for (const system of [builtInSystems.ultrahonk, builtInSystems.groth16]) {
-    const [name, setting] = [system.id, { ...usual, system }]
+    const name = system.id
+    const setting = { ...usual, system }
     for (const baseFee of [0.1, 1, 10]) rows.push(...yield* constantRows(name, setting, baseFee))
     // Without merges, a rollup needs to be live only up to 10 gwei.
     const spikes = yield* spikeRows(name, setting, fees)
@@ -83,7 +85,8 @@ export const gas: Part = Effect.fnUntraced(function*(usual, fees) {
 /** The same for a rollup whose pot is only twice its cost of proving. */
 export const smallPots: Part = Effect.fnUntraced(function*(usual, fees) {
   const merged = { ...usual, system: builtInSystems.ultrahonk }
-  const [name, setting] = ["small pots", { ...merged, terms: { ...usual.terms, price: priceFor(merged, 2) } }]
+  const name = "small pots"
+  const setting = { ...merged, terms: { ...usual.terms, price: priceFor(merged, 2) } }
   return [
     ...yield* constantRows(name, setting, 1),
     ...yield* spikeRows(name, setting, fees),

@@ -13,7 +13,9 @@ import { TestRollup, type TestRollupOptions } from "../../src/testing/index.ts"
 import type { Bar } from "../Report.ts"
 import type { Part } from "./Part.ts"
 
-const [blocks, provers, seeds] = [72, 3, 16]
+const blocks = 72
+const provers = 3
+const seeds = 16
 
 const bestPayFirst: CustomStrategy = (jobs) =>
   jobs
@@ -60,7 +62,8 @@ const payOf = (seed: number, ledRuns: boolean, player: { readonly strategy?: Cus
 const meanOf = (values: ReadonlyArray<number>): number => values.reduce((sum, value) => sum + value, 0) / values.length
 
 const rowsOf = Effect.fnUntraced(function*(first: number, ledRuns: boolean): Effect.fn.Return<ReadonlyArray<Bar>> {
-  const [usual, extra]: [Array<number>, Array<number>] = [[], []]
+  const usual: Array<number> = []
+  const extra: Array<number> = []
   for (let seed = first; seed < first + seeds; seed++) {
     const pay = yield* payOf(seed, ledRuns, {})
     usual.push(pay)

@@ -30,10 +30,8 @@ export const price: Part = Effect.fnUntraced(function*(setting) {
     shocks: [{ at: "2 hours", for: "1 hour", outage: "all" }]
   }))
   // The run ends an hour after a pause, so that the blocks of that pause are settled.
-  const [pause, flag] = [
-    yield* deviation(setting, "pauses", { ...calm, hours: 25 }, [3, 3]),
-    yield* deviation(setting, "always-flags", calm, [3, 3])
-  ]
+  const pause = yield* deviation(setting, "pauses", { ...calm, hours: 25 }, [3, 3])
+  const flag = yield* deviation(setting, "always-flags", calm, [3, 3])
   for (const percent of [34, 51, 67, 100]) {
     const { gain } = yield* deviation(setting, "strikes", { ...calm, hours: 12 }, [percent, 100])
     rows.push({ id: `${percent} of 100 strike and flag: gain`, value: gain, unit: "%" })

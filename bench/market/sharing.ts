@@ -33,9 +33,12 @@ export const sharing: Part = Effect.fnUntraced(function*(usual) {
   const rows: Array<Bar> = []
   for (const baseFee of [0.1, 1, 10]) {
     const given = { hours: 24, baseFee }
-    const [inRace, withRule] = [yield* deviations(open, given), yield* deviations(assigned, given)]
+    const inRace = yield* deviations(open, given)
+    const withRule = yield* deviations(assigned, given)
     for (const player of players) {
-      const [name, race, ruled] = [`${player}, ${baseFee} gwei`, yield* inRace(player), yield* withRule(player)]
+      const name = `${player}, ${baseFee} gwei`
+      const race = yield* inRace(player)
+      const ruled = yield* withRule(player)
       const honest = { id: `${name}: honest profit`, value: dollars(race.honestProfit), unit: "$ a day" }
       rows.push(
         // This one needs a changed node that watches its rivals. `docs/reference/measurements.md` has what it costs them.
@@ -59,7 +62,8 @@ export const relay: Part = Effect.fnUntraced(function*(usual) {
   for (const baseFee of [0.1, 10, 30]) {
     const beside = yield* deviations(withRelay({ ...usual, system: builtInSystems.ultrahonk }), { hours: 24, baseFee })
     for (const player of players) {
-      const [name, { gain, honestProfit }] = [`relay, ${player}, ${baseFee} gwei`, yield* beside(player)]
+      const name = `relay, ${player}, ${baseFee} gwei`
+      const { gain, honestProfit } = yield* beside(player)
       const honest = { id: `${name}: honest profit`, value: dollars(honestProfit), unit: "$ a day" }
       rows.push(player === "withholds" ? { ...honest, atLeast: -50 } : honest)
       rows.push({ id: `${name}: gain`, value: gain, unit: "%" })

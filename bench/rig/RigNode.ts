@@ -134,7 +134,8 @@ export const prepareProver = Effect.fnUntraced(
     const database = options.database === "postgres" ? (yield* startPostgres({ folder: at(".postgres") })).url : undefined
     const { host } = options
     const multiaddress = `/ip4/${host?.address ?? "127.0.0.1"}/tcp/${(yield* freePorts(1))[0]}`
-    const [api, rpc] = [yield* placeOn(host, 80), yield* placeOn(host, 81)]
+    const api = yield* placeOn(host, 80)
+    const rpc = yield* placeOn(host, 81)
     yield* writeJson(
       at(".json"),
       complete(options.config ?? {}, {

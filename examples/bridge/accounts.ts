@@ -57,7 +57,8 @@ export const receive = (state: State, { account, amount, inbox, l1Block }: Messa
 /** Executes a block, which takes in the next messages. */
 export const execute = (before: State, messages: ReadonlyArray<Message>) => {
   const steps: Array<{ readonly state: State; readonly message: Message }> = []
-  let [state, used] = [before, 0]
+  let state = before
+  let used = 0
   while (steps.length < size.messages && used < messages.length) {
     const message = messages[used++]!
     const after = receive(state, message)

@@ -9,7 +9,8 @@ import { createWalletClient, getContractAddress, type Hex, http, keccak256, pars
 import { privateKeyToAccount } from "viem/accounts"
 import { localhost } from "viem/chains"
 
-const [url, count] = [process.argv[2], Number(process.argv[3])]
+const url = process.argv[2]
+const count = Number(process.argv[3])
 if (url === undefined || !Number.isInteger(count) || count < 1) {
   console.error("usage: node traffic.ts URL COUNT, with geth's URL and a number of blocks")
   process.exit(2)
@@ -30,7 +31,8 @@ const makeBlocks = async (bytecode: Hex): Promise<bigint> => {
     // If geth lacks the receipt for a moment, `waitForTransactionReceipt` asks again at the next block, and none comes.
     const { blockNumber } = await withRetry(() => geth.getTransactionReceipt({ hash }), { delay: 20, retryCount: 6_000 })
     if (made === count) return blockNumber
-    const [player, value] = [slice(keccak256(toHex(nonce)), 12), parseEther("1")]
+    const player = slice(keccak256(toHex(nonce)), 12)
+    const value = parseEther("1")
     // geth makes a block as soon as it can. So the later transaction goes first, and waits.
     const call = { address: raffle, abi, functionName: "enter", args: [player] } as const
     hash = await geth.writeContract({ ...terms, ...call, value, nonce: nonce + 1 })

@@ -24,7 +24,8 @@ const grouped = (value: bigint): string => value.toLocaleString("en-US")
 /** A table of three columns. The second is aligned to the right. */
 const table = (rows: ReadonlyArray<readonly [string, string, string]>): ReadonlyArray<string> => {
   const width = (column: 0 | 1) => Math.max(...rows.map((row) => row[column].length))
-  const [names, values] = [width(0), width(1)]
+  const names = width(0)
+  const values = width(1)
   return rows.map(([name, value, remark]) => `${name.padEnd(names)}  ${value.padStart(values)}  ${remark}`.trimEnd())
 }
 

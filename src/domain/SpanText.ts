@@ -8,7 +8,8 @@ export const day = 86_400_000
 /** Milliseconds as "45 s", "12 min", "4 h 30 min" or "9 days". Rounds down, so no deadline looks further than it is. */
 export const spanText = (milliseconds: number): string => {
   const seconds = Math.max(0, Math.floor(milliseconds / 1_000))
-  const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3_600)]
+  const minutes = Math.floor(seconds / 60)
+  const hours = Math.floor(seconds / 3_600)
   if (seconds < 120) return `${seconds} s`
   if (minutes < 60) return `${minutes} min`
   if (hours >= 72) return `${Math.floor(hours / 24)} days`

@@ -98,7 +98,8 @@ const make = Effect.fnUntraced(function*(options: MemoryNetworkOptions) {
     /** Sends a request and waits for the answer. Unlike gossip, it loses messages only if the nodes are disconnected. */
     const roundTrip = <A>(id: PeerId, serve: (peer: Member) => Effect.Effect<A> | undefined): Effect.Effect<A, AnswerFailed> =>
       Effect.gen(function*() {
-        const [peer, random] = [members.get(id), nextRandom()]
+        const peer = members.get(id)
+        const random = nextRandom()
         yield* Effect.sleep(timeOf(random))
         const serving = peer && serve(peer)
         if (peer === undefined || serving === undefined) return yield* new AnswerFailed({ reason: "it does not serve proofs now" })

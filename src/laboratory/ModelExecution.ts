@@ -24,7 +24,8 @@ type CallOf<Kind extends ModelCall["kind"]> = Extract<ModelCall, { readonly kind
 
 const updateEvent = ({ systems }: State, { update }: CallOf<"update">, baseFee: bigint) => {
   const { ancestry, checkpoints, mergers, proof, statement: { from, leaves }, submitter, system, tooFew } = update
-  const [end, continued] = [leaves[leaves.length - 1]!.blockHash, checkpoints[checkpoints.length - 1]?.blockHash]
+  const end = leaves[leaves.length - 1]!.blockHash
+  const continued = checkpoints[checkpoints.length - 1]?.blockHash
   // Without ancestry the path is empty, and END is the checkpoint's own block.
   const path = continued === undefined || continued === end ? [] : [end, ...ancestry, continued]
   return {

@@ -210,7 +210,8 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
     genesis: Effect.succeed(genesis),
     blocks: (from) =>
       Stream.unwrap(Effect.map(SubscriptionRef.get(state), (start) => {
-        let [next, seen]: [number, number] = [from, start.rebuilds.length]
+        let next: number = from
+        let seen = start.rebuilds.length
         return SubscriptionRef.changes(state).pipe(
           Stream.flatMap(({ blocks, rebuilds }) => {
             const first = Math.min(next, ...rebuilds.slice(seen).map((tip) => tip + 1))
@@ -226,7 +227,8 @@ const make = Effect.fnUntraced(function*(options: ModelLedgerOptions) {
     witness: Effect.fnUntraced(function*(number) {
       yield* answering(number)
       const { blocks } = yield* SubscriptionRef.get(state)
-      const [parent, made] = [blocks[number - genesis.number - 1], blocks[number - genesis.number]]
+      const parent = blocks[number - genesis.number - 1]
+      const made = blocks[number - genesis.number]
       if (made === undefined || parent === undefined)
         return yield* new LedgerUnavailable({ number, reason: `the newest block is ${genesis.number + blocks.length - 1}` })
       return new BlockWitness({ parent: parent.header, header: made.header, data: made.data ?? null })

@@ -23,7 +23,8 @@ const outbids = (mine: ModelTransaction, rival: ModelTransaction): boolean =>
   && 10n * mine.maxPriorityFeePerGas >= 11n * rival.maxPriorityFeePerGas
 
 const highestTipFirst = (a: Waiting, b: Waiting): number => {
-  const [mine, theirs] = [a.transaction.maxPriorityFeePerGas, b.transaction.maxPriorityFeePerGas]
+  const mine = a.transaction.maxPriorityFeePerGas
+  const theirs = b.transaction.maxPriorityFeePerGas
   return mine === theirs ? 0 : mine > theirs ? -1 : 1
 }
 

@@ -60,7 +60,8 @@ const linksProof = (path: ReadonlyArray<BlockHash>): HexBytes => concatHex(path.
 const mergersProof = (mergers: ReadonlyArray<Address>): HexBytes => concatHex(mergers).toLowerCase() as HexBytes
 
 /** Lengths of a leaf's and of a merger's part in a proof. */
-const [leafLength, mergerLength] = [32, 20]
+const leafLength = 32
+const mergerLength = 20
 
 const mergersOf = ({ bytes, statement: { leaves } }: Proof): ReadonlyArray<Address> =>
   Array.from({ length: (size(bytes) - leafLength * leaves.length) / mergerLength }, (_, i) => {
@@ -247,7 +248,8 @@ const make = Effect.fnUntraced(function*(options: ModelProofsOptions) {
     proveAncestry: Effect.fnUntraced(function*(headers, onProgress) {
       yield* onProgress({ fraction: 0, stage: "proving" })
       const meets = headers.filter((_, i) => i % (options.linkHeaders - 1) === 0 && i > 0 && i < headers.length - 1).map(({ hash }) => hash)
-      const [end, checkpointBlock] = [headers[0]!.hash, headers[headers.length - 1]!.hash]
+      const end = headers[0]!.hash
+      const checkpointBlock = headers[headers.length - 1]!.hash
       yield* work(stretched(Duration.times(options.linkTime, meets.length + 1), "ancestry", end))
       return new AncestryProof({ system: id, end, via: meets, checkpointBlock, bytes: linksProof([end, ...meets, checkpointBlock]) })
     }, machines.withPermits(1)),

@@ -174,7 +174,8 @@ export const mergedProofs = Effect.fnUntraced(function*(prover: MergingProver): 
       const statement = Option.getOrUndefined(concatStatements(first.statement, second.statement))
       if (statement === undefined) return yield* failed("the second does not start where the first ends")
       if (statement.leaves.length > maxLeaves) return yield* failed(`one update has at most ${maxLeaves} blocks`)
-      const [left, right] = [yield* partOf(subject, first), yield* partOf(subject, second)]
+      const left = yield* partOf(subject, first)
+      const right = yield* partOf(subject, second)
       const tree = joinWorkTrees(left.statement, right.statement, merger)
       const merge = { statement: rangeClaim(statement.from.hash, statement.leaves, tree), left, right, merger }
       const made = yield* inTurn(proving, onProgress, Effect.suspend(() => prover.merge(merge, onProgress)))

@@ -76,7 +76,8 @@ describe("a prover's account", () => {
       assert.strictEqual(lines.reduce((sum, line) => sum + BigInt(line.split(",")[5]!), 0n), credit)
 
       // A thief of the node's key cannot take what it earns, once another address is named for it.
-      const [cold, thief] = [toAddress(`0x${"c0".repeat(20)}`), toAddress(`0x${"bad0".repeat(10)}`)]
+      const cold = toAddress(`0x${"c0".repeat(20)}`)
+      const thief = toAddress(`0x${"bad0".repeat(10)}`)
       payTo(cold)
       assert.match((yield* run("register", "--yes")).stdout, new RegExp(`was registered already\nL1 pays out its rewards to ${cold}`))
       assert.deepInclude(lastLine(yield* run("register", "--json")), { paid: "0", earnings: cold })

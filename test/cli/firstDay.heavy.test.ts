@@ -35,7 +35,8 @@ live(
           const eventually = (question) => expect.poll(async () => question(await run("status", "--json")), { timeout: 60_000, interval: 250 })
           await eventually(({ stdout }) => stdout).toMatch(/"LedgerUnavailable"/)
           await eventually((shown) => lastLine(shown).earnings?.claiming).toBe("0 ETH to claim; the node claims from 0.25 ETH on")
-          const [usual, checked] = [await run("status"), await run("status", "--check")]
+          const usual = await run("status")
+          const checked = await run("status", "--check")
           expect([usual.code, checked.code]).toEqual([0, 1])
           expect(checked.stderr).toMatch(/the node is blocked: .*LedgerUnavailable/)
           expect(await run("jobs", "list")).toMatchObject({ code: 0, stdout: "there are no jobs\n" })

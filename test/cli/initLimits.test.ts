@@ -14,7 +14,8 @@ import { lignumHere } from "./lignum.ts"
 const initWith = async (joinFile, providers, ...flags) => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-init-"))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const [config, joinPath] = [join(folder, "prover.json"), join(folder, "join.json")]
+  const config = join(folder, "prover.json")
+  const joinPath = join(folder, "join.json")
   const publish = (json) => writeFileSync(joinPath, JSON.stringify(json))
   publish(joinFile)
   const key = ["--key-file", join(folder, "l1.key")]
@@ -26,7 +27,8 @@ const initWith = async (joinFile, providers, ...flags) => {
   }
 }
 
-const [one, two] = ["https://l1.example", "https://l1.example,https://other.example"]
+const one = "https://l1.example"
+const two = "https://l1.example,https://other.example"
 
 it("writes and prints the limits of a rollup with a fund, which a later join.json does not raise", async () => {
   const { publish, read, stdout, written } = await initWith(withFund("100000000000"), two, "--log-level=debug")

@@ -4,7 +4,8 @@ import { describe, expect, it } from "vitest"
 import { commandManifest, enterOperatorFolder, newFiles, writtenConfig } from "./operatorFolder.ts"
 import { hasScript, inTerminal } from "./terminal.ts"
 
-const [enter, ctrlC] = ["\r", "\u0003"]
+const enter = "\r"
+const ctrlC = "\u0003"
 
 const converse = (flags, answers) => inTerminal(`init --join join.json --l1 https://l1.example ${flags}`, answers)
 

@@ -130,7 +130,8 @@ describe("lignum jobs", () => {
   it("asks the node while it runs", () =>
     inFolder(async (folder, config) => {
       const { bad } = await filledNode(folder)
-      const [stored, missing] = [`0x${"1".repeat(64)}`, `0x${"0".repeat(64)}`]
+      const stored = `0x${"1".repeat(64)}`
+      const missing = `0x${"0".repeat(64)}`
       await storeProofFile(folder, stored, Uint8Array.of(1, 2, 3))
       const { child, ended } = await running(config)
       try {

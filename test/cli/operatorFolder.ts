@@ -18,7 +18,8 @@ export const commandManifest = {
 
 /** Works in a new folder with `join.json` and `keys`, until the test ends. */
 export const enterOperatorFolder = (manifest: { readonly system: string }, changesOfJoin: object = {}) => {
-  const [before, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), "lignum-init-"))]
+  const before = process.cwd()
+  const folder = mkdtempSync(join(tmpdir(), "lignum-init-"))
   process.chdir(folder)
   onTestFinished(() => {
     process.chdir(before)

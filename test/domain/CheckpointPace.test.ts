@@ -20,7 +20,8 @@ it.each([
 it.effect("doctor warns of the pace, but only remarks on it on a development chain", () =>
   Effect.gen(function*() {
     const config = { rollup: { blockTime: Duration.seconds(1), checkpointInterval: 1 } }
-    const [[mainnet], [anvil]] = [yield* paceChecks(config, 1), yield* paceChecks(config, 31_337)]
+    const [mainnet] = yield* paceChecks(config, 1)
+    const [anvil] = yield* paceChecks(config, 31_337)
     assert.strictEqual((yield* mainnet.caution).problem, yield* anvil.remark)
     assert.isUndefined(anvil.caution)
   }))

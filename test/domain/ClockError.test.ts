@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { clockError, clockTolerance } from "../../src/domain/ClockError.ts"
 
-const [hour, second] = [3_600_000, 1_000]
+const hour = 3_600_000
+const second = 1_000
 
 describe("whether this machine's clock is wrong", () => {
   it("it is where L1 and the other provers say so, and where L1 says so and no prover was heard", () => {

@@ -2,7 +2,8 @@ import { assert, it } from "@effect/vitest"
 import { nextHeader } from "../../src/domain/fees/NextHeader.ts"
 import { PriceRule, usualRule } from "../../src/domain/fees/ProverPrice.ts"
 
-const [floor, full] = [20n * 10n ** 9n, 115_000_000n]
+const floor = 20n * 10n ** 9n
+const full = 115_000_000n
 
 /** The prices of blocks with this gas, one after another. */
 const pricesOf = (gases, { backlog = false, multiplier = 1_000_000n, overdue = () => 0n, ...limits }) => {

@@ -218,7 +218,8 @@ it("messages are hashed to the curve as in RFC 9380, appendix J.9.1", () => {
 
 describe("proof of possession", () => {
   it("verifies for its own key only", () => {
-    const [a, b] = [pairs[0]!, pairs[1]!]
+    const a = pairs[0]!
+    const b = pairs[1]!
     assert.strictEqual(tagOf(verifyPossession(a.publicKey, provePossession(a))), "ok")
     assert.strictEqual(tagOf(verifyPossession(b.publicKey, provePossession(a))), "SignatureInvalid")
   })
@@ -229,7 +230,8 @@ describe("proof of possession", () => {
   })
 
   it("stops a rogue key: the owner of a key made of others' keys cannot show possession", () => {
-    const [a, b] = [pairs[0]!, pairs[1]!]
+    const a = pairs[0]!
+    const b = pairs[1]!
     const rogue = encodeG2(Result.getOrThrow(decodeG2(b.publicKey)).subtract(Result.getOrThrow(decodeG2(a.publicKey))))
     const forged = new ValidatorSet({ epoch: 0n, publicKeys: [a.publicKey, rogue] })
     const alone = new QuorumCertificate({ signature: signDigest(b.secretKey, digest), signers: 3n })

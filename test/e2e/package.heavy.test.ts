@@ -164,7 +164,8 @@ console.log(header, typeof entry2.runNode, typeof entry3.serveLedger)
     const input = Result.getOrThrow(blockInput(new BlockWitness({ parent, header, data: { counter: 0, increments: 3 } }), alice))
     const signals = [BigInt(parent.hash), BigInt(header.hash), BigInt(alice), header.proverFees, header.proverGasUsed]
     await Effect.runPromise(Effect.scoped(Effect.gen(function*() {
-      const [packaged, own] = [yield* makeBlockProver(counterRules), yield* HonkProver.makeBlockProver(counterRules)]
+      const packaged = yield* makeBlockProver(counterRules)
+      const own = yield* HonkProver.makeBlockProver(counterRules)
       assert.isTrue(yield* own.verify(signals, yield* packaged.prove(yield* packaged.witness(input))))
     })))
   })

@@ -16,7 +16,9 @@ it.each([
   ["a node", verifyCertificate],
   ["a simulation", checkCertificate]
 ])("CP-2: %s accepts a simulated certificate only for its checkpoint, chain, validators and signers", (_, check) => {
-  const [set, domain, checkpoint] = [setOf("own"), { chainId: 1n, registry: alice, epoch: 0n }, checkpointAt(0)]
+  const set = setOf("own")
+  const domain = { chainId: 1n, registry: alice, epoch: 0n }
+  const checkpoint = checkpointAt(0)
   const certificate = certify(checkpointDigest(domain, checkpoint.id), "own", 4)
   assert.isTrue(Result.isSuccess(check(set, domain, checkpoint, certificate)))
   const others = [

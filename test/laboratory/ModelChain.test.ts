@@ -14,7 +14,8 @@ import { hashOf, type ModelCall, ModelTransaction, rawOf, transactionOf } from "
 import { pass, virtual } from "./simulation/virtual.ts"
 import { deedsOf, minute, said, worldOf } from "./simulation/world.ts"
 
-const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
+const alice = simulatedAccount(1)
+const bob = simulatedAccount(2)
 const gwei = 10n ** 9n
 const fees = (tip: bigint, most = 10n * gwei) => ({ maxFeePerGas: most, maxPriorityFeePerGas: tip })
 const transaction = (nonce: number, tip: bigint, call: ModelCall = { kind: "join" }, sender = alice, most?: bigint) =>
@@ -91,7 +92,8 @@ describe("the model's reorganisations", () => {
   virtual("put other blocks in the same slots: what is kept happens again, the rest can be sent again as it is", () =>
     Effect.gen(function*() {
       const chain = yield* ModelChain
-      const [mine, theirs] = [transaction(0, 2n), transaction(0, 1n, { kind: "join" }, bob)]
+      const mine = transaction(0, 2n)
+      const theirs = transaction(0, 1n, { kind: "join" }, bob)
       yield* send(mine)
       yield* pass(2)
       yield* send(theirs)

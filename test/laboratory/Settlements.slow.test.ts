@@ -63,7 +63,8 @@ test("a reorganisation withdraws a settlement, each is final once, and a reader 
 }, { rollup: { market: { highestBaseFee: 20_000_000_000n } } })
 
 test("a reader that was away for 1,200 L1 blocks gets a rival's updates too, and only its own credits", function*(rollup) {
-  const [alice, bob] = [yield* rollup.startProver("alice"), yield* rollup.startProver("bob", { settling: { when: "turns" } })]
+  const alice = yield* rollup.startProver("alice")
+  const bob = yield* rollup.startProver("bob", { settling: { when: "turns" } })
   const events = yield* eventsOf(bob)
   const first = yield* Effect.forkChild(Stream.runCollect(Stream.take(events(), 1)))
   for (let i = 0; i < 3; i++) {

@@ -31,7 +31,8 @@ it.effect("a slow prover gets the first blocks of an update that is still fillin
       yield* TestClock.adjust("30 seconds")
       if (block % 16 === 0) expect((yield* fast.status).chain.provenTo.number).toBe(block)
     }
-    const [ofFast, ofSlow] = [(yield* fast.status).work.share, (yield* slow.status).work.share]
+    const ofFast = (yield* fast.status).work.share
+    const ofSlow = (yield* slow.status).work.share
     expect(ofSlow.proved).toBeGreaterThanOrEqual(4)
     expect(ofSlow.slow.pace).toBeGreaterThanOrEqual(100_000)
     expect(ofFast).toEqual({ blocks: 48, proved: 48 - ofSlow.proved })

@@ -25,7 +25,8 @@ const genesis = new Header({
 
 /** Witnesses of the first blocks, which add so much to the counter. */
 export const counterBlocks = (...additions: ReadonlyArray<bigint>): ReadonlyArray<BlockWitness> => {
-  let [parent, counter] = [genesis, 0n]
+  let parent = genesis
+  let counter = 0n
   return additions.map((increments) => {
     const header = new Header({
       ...parent,

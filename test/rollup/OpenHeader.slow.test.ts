@@ -32,7 +32,8 @@ it.live("ST-9: it is the newest one with a checkpoint as of the block tag, whate
     const world = yield* freshWorld("open-header", genesis, 1, undefined, undefined, yield* readVerifierCode(standInKeys))
     const { chainId, registry, stateUpdate, vault } = world.deployment
     const headers = chainOf(genesis)
-    const [honest, liar] = [yield* serve(headers), yield* serve(chainOf(genesis, { timestamp: 1n }))]
+    const honest = yield* serve(headers)
+    const liar = yield* serve(chainOf(genesis, { timestamp: 1n }))
     const provider = yield* startHostileProvider(world.url)
     const rollup = { url: provider.url, chainId, registry, ledger: [liar, honest] }
     const numbers = (changes = {}) =>

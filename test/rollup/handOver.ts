@@ -17,7 +17,8 @@ export const handOver = (
 ) =>
   Effect.promise(async () => {
     const registry = { address, abi: checkpointRegistryAbi } as const
-    const [keys, validUntil] = [concat(after.map(({ publicKey }) => publicKey)), 2n ** 64n - 1n]
+    const keys = concat(after.map(({ publicKey }) => publicKey))
+    const validUntil = 2n ** 64n - 1n
     const digest = await chain.readContract({ ...registry, functionName: "handOverDigest", args: [keys, validUntil] })
     const { signature, signers } = certifyDigest(digest, new Map(before.map(({ secretKey }, index) => [index, secretKey])))
     const args = [keys, concat(after.map(provePossession)), validUntil, signers, signature] as const

@@ -141,7 +141,8 @@ export class CheckedReader {
 
   /** The present server, if it has itself given the block that a checkpoint contradicts. */
   #forkedServer(): Ledger | undefined {
-    const [connection, wrong] = [this.#connection, this.#mismatch?.wrong]
+    const connection = this.#connection
+    const wrong = this.#mismatch?.wrong
     return connection && wrong && !connection.hasReplaced && connection.reached >= wrong.number ? connection.server : undefined
   }
 
@@ -151,7 +152,9 @@ export class CheckedReader {
   }
 
   readonly #tick = Effect.fnUntraced(function*(this: CheckedReader) {
-    const [server, mismatch, { servers }] = [this.#connection?.server, this.#mismatch, this.#ledger]
+    const server = this.#connection?.server
+    const mismatch = this.#mismatch
+    const { servers } = this.#ledger
     const isForked = this.#forkedServer() !== undefined
     if (server && mismatch && isForked) yield* this.#contradiction.failed({ ledger: nameOf(server), block: mismatch.checkpoint })
     const limit = this.#idleServers < (servers?.inOrder().length ?? 1) ? patience.atFirst : patience.afterAll

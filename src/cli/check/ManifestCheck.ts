@@ -30,7 +30,8 @@ const memoryCheck = (memory: NonNullable<CommandManifest["memory"]>, machine: nu
 
 const durationsCheck = ({ durations, timeouts }: CommandManifest): Check => {
   const problems = requests.flatMap((request) => {
-    const [usual, limit] = [durations?.[request], timeouts[request]]
+    const usual = durations?.[request]
+    const limit = timeouts[request]
     if (usual === undefined || Duration.isLessThan(usual, limit)) return []
     return `\`durations.${request}\` is ${Duration.format(usual)}, ` +
       `but \`timeouts.${request}\` ends a first attempt after ${Duration.format(limit)}`

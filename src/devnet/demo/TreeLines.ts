@@ -87,7 +87,8 @@ const mergeRows = (picture: Picture, { first, last, width }: Window, height: num
   const draw = (range: Range): Place => {
     if (sizeOf(range) === 1) return { column: (range.to - first) * width, level: 0 }
     const parts = partsOf(range, merges).map(draw)
-    const [left, right] = [parts[0]!.column, parts.at(-1)!.column]
+    const left = parts[0]!.column
+    const right = parts.at(-1)!.column
     const level = Math.min(Math.max(...parts.map((part) => part.level)) + 1, height)
     const isHeavy = heaviest.some((piece) => contains(piece, range))
     const [start, line, fork, end, stem] = isHeavy ? strokes.heavy.map(yellow) : strokes.light.map(dim)

@@ -63,7 +63,8 @@ const assertSameChain = (stored: string, config: DevnetLedgerConfig) => {
   const given = identityOf(config)
   const made: Record<string, unknown> = JSON.parse(stored)
   const differences = [...new Set([...Object.keys(made), ...Object.keys(given)])].flatMap((name) => {
-    const [before, now] = [JSON.stringify(made[name]), JSON.stringify(given[name])]
+    const before = JSON.stringify(made[name])
+    const now = JSON.stringify(given[name])
     return before === now ? [] : [`${name} was ${before}, is ${now}`]
   })
   return differences.length === 0 ? Effect.void : Effect.fail(new LedgerMismatch({ differences }))
@@ -79,7 +80,8 @@ export const openPaymentTables = Effect.fnUntraced(function*(config: DevnetLedge
     })
 
   const putMempool = Effect.fnUntraced(function*(before: Mempool, after: Mempool) {
-    const [old, current] = [new Set(before), new Set(after)]
+    const old = new Set(before)
+    const current = new Set(after)
     for (const { signed: { transfer } } of before.filter((pending) => !current.has(pending))) {
       yield* sql`DELETE FROM pending WHERE sender = ${transfer.from} AND nonce = ${String(transfer.nonce)}`
     }

@@ -104,7 +104,8 @@ export interface CalibrationInput extends Pick<ProverGasMeasurement, "at" | "cir
 /** The table of a calibration. Of the times, only the medians count: a busy machine makes single proofs slow, never fast. */
 export const tableOf = ({ at, circuit, machine, slotConstraints, times }: CalibrationInput): ProverGasTable => {
   const medians = times.map(({ milliseconds, transfers }) => ({ transfers, milliseconds: Math.round(median(milliseconds) * 10) / 10 }))
-  const [empty, fullest] = [medians[0]!, medians[medians.length - 1]!]
+  const empty = medians[0]!
+  const fullest = medians[medians.length - 1]!
   const gasPerMillisecond = circuit.constraints / fullest.milliseconds
   // Noise can make a fuller block look faster; then a transfer's own time is lost in it.
   const perTransfer = Math.max(0, (fullest.milliseconds - empty.milliseconds) / (fullest.transfers - empty.transfers))

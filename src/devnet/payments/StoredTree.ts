@@ -82,7 +82,8 @@ export const makeStoredTree = (sql: SqlClient.SqlClient, textOf: (tree: StateTre
     follow: Effect.fnUntraced(function*(number: number, before: StateTree, after: StateTree, changed: ReadonlyArray<AccountIndex>) {
       const [known] = yield* sql<{ total: string }>`SELECT total FROM tree_sum WHERE number = ${number - 1}`
       if (known === undefined) return
-      const [old, made] = [nodesAbove(before, changed), nodesAbove(after, changed)]
+      const old = nodesAbove(before, changed)
+      const made = nodesAbove(after, changed)
       yield* put(made)
       const gone = sum([...rowsOf(before, changed).map(digestOfRow), ...old.map(digestOfNode)])
       const come = sum([...rowsOf(after, changed).map(digestOfRow), ...made.map(digestOfNode)])

@@ -91,7 +91,8 @@ const replayOne = (state: State, { event, isReverted, logs }: Executed): Result.
     return isReverted ? Result.succeed(state) : Result.fail(`the model refuses it with ${stepped.failure.error}`)
   }
   if (isReverted) return Result.fail("L1 reverted it, and the model accepts it")
-  const [onL1, inModel] = [logs.map(textOf), stepped.success.effects.map(emitted)]
+  const onL1 = logs.map(textOf)
+  const inModel = stepped.success.effects.map(emitted)
   for (let index = 0; index < Math.max(onL1.length, inModel.length); index++) {
     if (onL1[index] === inModel[index]) continue
     return Result.fail(`event ${index} is ${onL1[index] ?? "missing"} on L1, and ${inModel[index] ?? "missing"} in the model`)

@@ -15,7 +15,8 @@ import { defaultPolicy } from "../DevnetConfig.ts"
 import { creditedIn, eventually, inWei, isA, mustHold, paced, scenarioParameters } from "./Scenario.ts"
 import type { Scenario, Stage } from "./Scenario.ts"
 
-const [runBlocks, leadTime] = [2, 16]
+const runBlocks = 2
+const leadTime = 16
 
 const parameters = scenarioParameters({ market: { ...noMarketRules, updateBlocks: runBlocks, leadTime } })
 

@@ -71,7 +71,8 @@ const seeRefund = Effect.fnUntraced(function*({ nameOf, onL1 }: Stage, chain: Ch
   })
   const { at: { transaction }, from, submitter, to } = update
   const blocks = to.number - from.number
-  const [refund, due] = [creditedIn(events, transaction)(submitter, "refund"), refundDue(market, blocks, baseFee)]
+  const refund = creditedIn(events, transaction)(submitter, "refund")
+  const due = refundDue(market, blocks, baseFee)
   yield* mustHold(refund === due, `the refund is ${refund} wei, not ${due}`)
   const gasCost = yield* costOf(chain, transaction)
   return [undefined, { transaction, submitter: nameOf(submitter), blocks, baseFee: inWei(baseFee), refund: inWei(refund), gasCost: inWei(gasCost) }] as const

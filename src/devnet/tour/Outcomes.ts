@@ -98,7 +98,8 @@ export const voteOutcome = (events: Events, before: StateUpdated, after: StateUp
   const raised = events.find(isA("MultiplierRaised"))
   if (raised === undefined) return Result.fail("L1 has not raised the price")
   const flags = events.slice(0, events.indexOf(raised)).filter(isA("Flagged")).filter(({ epoch }) => epoch === raised.epoch)
-  const [low, high] = [sumOf(proofCredits(events, before)), sumOf(proofCredits(events, after))]
+  const low = sumOf(proofCredits(events, before))
+  const high = sumOf(proofCredits(events, after))
   if (high <= low) return Result.fail(`L1 paid no more for ${blocksOf(after)} than for ${blocksOf(before)}`)
   const percent = 100n * (raised.multiplier - signalOne) / signalOne
   return found(

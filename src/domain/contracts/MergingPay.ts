@@ -25,7 +25,8 @@ export const evenShares = (shares: RewardShares, costs: ProofCosts, blocks: numb
   const { block, merging, settlement } = workOf(costs, blocks)
   const paid = shares.leaf + shares.merge + shares.submission
   const part = (work: number) => Math.round((paid * work) / (block + merging + settlement))
-  const [merge, submission] = [part(merging), part(settlement)]
+  const merge = part(merging)
+  const submission = part(settlement)
   return new RewardShares({ ...shares, leaf: paid - merge - submission, merge, submission })
 }
 

@@ -74,7 +74,8 @@ export interface Signed {
 /** CP-2: more than two thirds signed. */
 export const requireCertificate = ({ validators }: Registry, { certificate: { signers }, signatureHolds }: Signed): Result.Result<void, Refusal> => {
   if (signers >> BigInt(validators) !== 0n) return refuse("CP2_UnknownSigner", signers, BigInt(validators))
-  const [given, needed] = [signerIndices(signers).length, quorumOf(validators)]
+  const given = signerIndices(signers).length
+  const needed = quorumOf(validators)
   if (given < needed) return refuse("CP2_QuorumNotReached", BigInt(given), BigInt(needed))
   return signatureHolds ? Result.void : refuse("CP2_SignatureInvalid")
 }

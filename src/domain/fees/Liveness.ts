@@ -97,7 +97,8 @@ const worstCostOf = (terms: LivenessTerms, gas: bigint, baseFee: bigint): bigint
 
 /** What the usual update earns its submitter, if that has proven one of so many parts of its blocks. */
 const earningsOf = (terms: LivenessTerms, baseFee: bigint, parts: number): bigint => {
-  const [blocks, { leaf, submission }] = [usualBlocks(terms), usualPot(terms, baseFee)]
+  const blocks = usualBlocks(terms)
+  const { leaf, submission } = usualPot(terms, baseFee)
   const distance = worstShape(blocks, terms.checkpointInterval).headers
   const refund = refundDue(rulesOf(terms.parameters), blocks, baseFee, 0n, { distance })
   return refund + (submission + leaf / BigInt(parts)) * BigInt(blocks)
@@ -113,7 +114,8 @@ export interface Budgets {
 const finalitiesADay = 96n
 
 const budgetsFor = (terms: LivenessTerms, provers: number, baseFee: bigint, withTurns: boolean): Budgets => {
-  const [blocks, gas] = [usualBlocks(terms), usualUpdate(terms)]
+  const blocks = usualBlocks(terms)
+  const gas = usualUpdate(terms)
   const daily = (each: bigint) => each * BigInt(Math.ceil(day / (terms.blockTime * blocks))) / BigInt(provers)
   const lost = countedCost("done", costOf(terms, lateUpdateGas(blocks, terms.fork), baseFee), worstCostOf(terms, gas, baseFee))
   const spent = daily(
@@ -185,7 +187,8 @@ export const paysUpTo = (terms: LivenessTerms, provers: number, provingCost: big
 
 /** Both limits for people, for three provers and for one. */
 export const explainLiveness = (terms: LivenessTerms): string => {
-  const [one, three] = [liveUpTo(terms, 1), liveUpTo(terms, 3)]
+  const one = liveUpTo(terms, 1)
+  const three = liveUpTo(terms, 3)
   if (three.limitedBy === "maxBlocks") {
     return "on an L1 with Ethereum's pace, blocks come faster than updates of `settling.maxBlocks` at any base fee"
   }

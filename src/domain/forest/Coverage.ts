@@ -69,7 +69,9 @@ export class Coverage {
 
   /** The whole tree becomes the left half of one twice the size: level by level, the nodes keep their order. */
   #double(): void {
-    const [counts, full, size] = [this.#counts, this.#full, this.#size]
+    const counts = this.#counts
+    const full = this.#full
+    const size = this.#size
     this.#resize(2 * size)
     for (let width = 1; width <= size; width *= 2) {
       this.#counts.set(counts.subarray(width, 2 * width), 2 * width)

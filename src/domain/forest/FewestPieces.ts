@@ -18,7 +18,8 @@ const largestPart = 1 / 8
 const isBetter = <P extends Piece>(one: Link<P>, other: Link<P>): boolean => {
   if (one.from.pieces !== other.from.pieces) return one.from.pieces < other.from.pieces
   // Both are equally long, so that walking back in step ends where they part, at the tip if not before.
-  let [a, b] = [one, other]
+  let a = one
+  let b = other
   while (a.from !== b.from) [a, b] = [a.from.last!, b.from.last!]
   return a.piece.id < b.piece.id
 }
@@ -109,7 +110,8 @@ export class FewestPieces<P extends Piece> {
 
   /** How many boundaries of `#reached` are not beyond a number. */
   #countReached(number: number): number {
-    let [from, to] = [0, this.#reached.length]
+    let from = 0
+    let to = this.#reached.length
     while (from < to) {
       const middle = (from + to) >> 1
       if (this.#reached[middle]!.number <= number) from = middle + 1

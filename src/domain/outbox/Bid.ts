@@ -170,7 +170,8 @@ export const savesLastRaises = (limits: SenderLimits, suggested: GasMarket, pend
   const { baseFee, priorityFee } = marketWithin(limits, suggested)
   if (pending.maxPriorityFeePerGas < priorityFee || pending.maxFeePerGas < baseFee + priorityFee) return undefined
   const afterThree = (fee: bigint) => raised(raised(raised(fee)))
-  const [price, tip] = [afterThree(pending.maxFeePerGas), afterThree(pending.maxPriorityFeePerGas)]
+  const price = afterThree(pending.maxFeePerGas)
+  const tip = afterThree(pending.maxPriorityFeePerGas)
   if (price > limits.maxFeePerGas) return tooExpensive({ price, bound: stopLoss(limits.maxFeePerGas) })
   if (tip <= limits.maxPriorityFeePerGas) return undefined
   return tooExpensive({ price: tip, bound: { _tag: "Tip", price: limits.maxPriorityFeePerGas } })

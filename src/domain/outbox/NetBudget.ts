@@ -95,7 +95,8 @@ export const overBudgets = (
   needed: bigint,
   now: number
 ): BudgetSpent | undefined => {
-  const [net, gross] = [budgets.dailyBudget, grossBudgetOf(budgets)]
+  const net = budgets.dailyBudget
+  const gross = grossBudgetOf(budgets)
   if (earnings === undefined) return overBudget(net < gross ? net : gross, spendings, needed, now)
   const fitsGross = ({ spent }: Totals): boolean => spent + needed <= gross
   const fitsNet = (totals: Totals): boolean => totals.spent - offsetOf(totals) + needed <= net
@@ -106,7 +107,8 @@ export const overBudgets = (
   const hold = { _tag: "BudgetSpent", spent: totals.spent, needed, resumesAt } as const
   const neverFits = needed > net
   if (!fitsGross(totals) && !neverFits) return { ...hold, budget: gross, isGross: true }
-  const [offset, { unconfirmed }] = [offsetOf(totals), earnings]
+  const offset = offsetOf(totals)
+  const { unconfirmed } = earnings
   return {
     ...hold,
     budget: net,

@@ -81,7 +81,8 @@ const halvesOf = (whole: UpdatePlan, { blocksPerUpdate, maxHeaders }: UpdateLimi
 
 /** An update's gas, from another update that L1 has estimated, because its proof for L1 can take minutes. */
 export const gasFrom = (known: { plan: UpdatePlan; gas: bigint }, plan: UpdatePlan, gas: CallGas): bigint => {
-  const [before, blocks] = [BigInt(blocksIn(known.plan)), BigInt(blocksIn(plan))]
+  const before = BigInt(blocksIn(known.plan))
+  const blocks = BigInt(blocksIn(plan))
   const ancestryOf = ({ endIsCheckpoint }: UpdatePlan): bigint => endIsCheckpoint ? 0n : gas.ancestry
   const estimate = known.gas + gas.block * (blocks - before) + ancestryOf(plan) - ancestryOf(known.plan)
   // A rollup's own verifier may need less for a block than `gas` says.

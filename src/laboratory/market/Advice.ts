@@ -147,13 +147,15 @@ const gasIsTooExpensive = (market: Market): boolean => {
   const { price, ...terms } = livenessTermsOf(market)
   const wanted = market.demand(0, price.floor)
   const used = { ...terms, price: { floor: price.floor, target: wanted < price.target ? wanted : price.target } }
-  const [racers, fee] = [racerCount(market), worstDayFee(market)]
+  const racers = racerCount(market)
+  const fee = worstDayFee(market)
   return fee > liveUpTo(used, racers).baseFee || fee > paysUpTo(used, racers, 0n)
 }
 
 /** The highest base fee can never change, so the fees of one run are too little to choose it by. */
 const settlementFund: Remedy = ({ draft, recordedPeak = 0n, terms }, market) => {
-  const [peak, before] = [peakFee(market), terms.market?.highestBaseFee]
+  const peak = peakFee(market)
+  const before = terms.market?.highestBaseFee
   if (before === undefined ? !gasIsTooExpensive(market) : peak <= before) return undefined
   if (peak > highestBaseFeeLimit) return undefined
   const fee = min(rounded(highestOf([peak * 3n / 2n, recordedPeak, lastingPeak])), highestBaseFeeLimit)
@@ -174,7 +176,8 @@ const isRefundShort = (market: Market): boolean => {
 }
 
 const nearerCheckpoints: Remedy = (_, market) => {
-  const [blocks, { gas, rollup }] = [usualSize(market), market]
+  const blocks = usualSize(market)
+  const { gas, rollup } = market
   const costsTooMuch = isRefundShort(market) && gas.ancestryProof > 0n && rollup.checkpointInterval > blocks
   if (!costsTooMuch && reachObstacle(market) === undefined) return undefined
   return { changes: [inRollup("checkpointInterval", blocks, "an update that ends at a checkpoint proves no ancestry")] }
@@ -194,7 +197,8 @@ const largerRefund: Remedy = (_, market) => {
 const largerUpdates: Remedy = (setting, market) => {
   const { blockTime, rollup: { checkpointInterval, parameters }, system } = market
   const terms = livenessTermsOf(market)
-  const [racers, fee] = [racerCount(market), worstDayFee(market)]
+  const racers = racerCount(market)
+  const fee = worstDayFee(market)
   if (setting.terms.market !== undefined && keepsPace(terms, racers)) return undefined
   if (fee <= liveUpTo(terms, racers).baseFee && fee <= paysUpTo(terms, racers, blockCost(market)))
     return undefined
@@ -263,7 +267,8 @@ const higherFloor: Remedy = (_, market, outcome) => {
   if (!losesMoney(outcome) && !isLate(market, outcome)) return undefined
   const terms = livenessTermsOf(market)
   // A fifth on top, and blocks as full as users make them at the floor.
-  const [fee, cost] = [meanOf(hourlyFees(market)) * 6n / 5n, blockCost(market) * 6n / 5n]
+  const fee = meanOf(hourlyFees(market)) * 6n / 5n
+  const cost = blockCost(market) * 6n / 5n
   const target = market.demand(0, terms.price.floor)
   const pays = (floor: bigint) => {
     const price = {

@@ -145,7 +145,9 @@ export const runStudy = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Findings> {
   const { setting } = cases[0]!
   const market = marketOf(setting)
-  const [terms, racers, [{ costOf, speed }]] = [livenessTermsOf(market), racerCount(market), market.groups]
+  const terms = livenessTermsOf(market)
+  const racers = racerCount(market)
+  const [{ costOf, speed }] = market.groups
   const provingCost = costOf(market.usualTime + market.mergeTime, 0)
   const obstacle = obstacleOf(market) ?? null
   const encodeTime = 1_000 * (market.encodeTime ?? 0)

@@ -14,7 +14,8 @@ import { counted, dayOf, feeOf, minuteOf, quoted, timeOf } from "./Wording.ts"
 /** Returns the rest of a sentence that begins with the file's name, or nothing if all is well. */
 type Check = (file: FeeFile, run: Period) => string | undefined
 
-const [hour, day] = [3_600, 86_400]
+const hour = 3_600
+const day = 86_400
 
 type Step = readonly [FeeSample, FeeSample]
 

@@ -28,7 +28,8 @@ const cost = (setting: Setting): Effect.Effect<Figure> => {
     const sized = livenessTermsOf(marketOf(varied({ ...setting, terms }, { hours: 1, terms: { settling } })))
     return Number(liveUpTo(sized, count).baseFee) / 1e9
   }
-  const [plain, funded] = [withoutMarket(setting.terms), withRules(setting.terms, {})]
+  const plain = withoutMarket(setting.terms)
+  const funded = withRules(setting.terms, {})
   return Effect.succeed({
     title: "What a block costs, and where the rollup is live",
     caption: "Proving costs the same at any base fee. Provers pay for updates, and the rollup pays for checkpoints. " +

@@ -47,7 +47,8 @@ export const lastingPeak = 150n * 10n ** 9n
 
 const trendAt = (at: number): number => {
   const next = Math.max(trend.findIndex((point) => point.at >= at), 1)
-  const [before, after] = [trend[next - 1]!, trend[next]!]
+  const before = trend[next - 1]!
+  const after = trend[next]!
   return before.level + (after.level - before.level) * (at - before.at) / (after.at - before.at)
 }
 
@@ -60,7 +61,8 @@ const spikeAt = (now: number): number => {
 /** The seed changes only the noise. */
 export const fittedFees = (seed: number): FeeSeries => {
   const draws = drawsOf(seed, "fees")
-  const [first, last] = [trend[0]!.at, trend.at(-1)!.at]
+  const first = trend[0]!.at
+  const last = trend.at(-1)!.at
   const { deviation, hourlyCorrelation } = noise
   let offset = 0
   return Array.from({ length: (last - first) / hour + 1 }, (_, index) => {

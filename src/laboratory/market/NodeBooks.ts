@@ -76,7 +76,8 @@ const postProofs = Effect.fnUntraced(
       const work = market.provingTime(number, headerIn(rollup, number)?.proverGasUsed ?? 0n)
       books.post(account, "proving", second, node.group.costOf(part * work, second))
     }
-    const [begun, interrupted] = [yield* Ref.get(prover.begun), yield* Ref.get(prover.interrupted)]
+    const begun = yield* Ref.get(prover.begun)
+    const interrupted = yield* Ref.get(prover.interrupted)
     begun.forEach(post(1))
     interrupted.forEach(post(-0.5))
   }

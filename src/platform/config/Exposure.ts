@@ -8,7 +8,10 @@ import { Result } from "effect"
 import { realpathSync, type Stats, statSync } from "node:fs"
 import { dirname } from "node:path"
 
-const [groupReads, groupWrites, allRead, inheritsGroup] = [0o040, 0o020, 0o004, 0o2000]
+const groupReads = 0o040
+const groupWrites = 0o020
+const allRead = 0o004
+const inheritsGroup = 0o2000
 
 const isInPod = (): boolean => Boolean(process.env["KUBERNETES_SERVICE_HOST"])
 

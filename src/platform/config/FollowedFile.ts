@@ -33,7 +33,8 @@ export const followFile = Effect.fnUntraced(function*<A, R>(
 
 /** The names of the fields in which two JSON values differ, such as `l1.url`. A list counts as one value. */
 export const changedFields = (before: unknown, now: unknown, name: string = ""): ReadonlyArray<string> => {
-  const [one, other] = [before ?? {}, now ?? {}]
+  const one = before ?? {}
+  const other = now ?? {}
   if (!isObject(one) || !isObject(other)) return Equal.equals(before, now) ? [] : [name]
   const keys = [...new Set([...Object.keys(one), ...Object.keys(other)])]
   return keys.flatMap((key) => changedFields(one[key], other[key], name === "" ? key : `${name}.${key}`))

@@ -110,7 +110,8 @@ export const parseJson = (text: string): Result.Result<ParsedJson, string> => {
         onArrayEnd: end((entries) => entries.map(([, value]) => value)),
         onLiteralValue: (value: unknown, _offset, _length, line, _column, path) => add(value, path(), line),
         onError: (code, offset, length, line, column) => {
-          const [name, word] = [printParseErrorCode(code), text.slice(offset, offset + length).trim()]
+          const name = printParseErrorCode(code)
+          const word = text.slice(offset, offset + length).trim()
           // Text that was copied from a web page is indented with no-break spaces.
           if (name === "InvalidSymbol" && word === "") return
           const cause = syntaxCauses[name] ?? causeOfWord(word)

@@ -73,7 +73,8 @@ export const scratchFolders = Effect.fnUntraced(function*(
   // It closes after all that the caller starts later, however late the root is made.
   const scope = yield* Scope.fork(yield* Effect.scope)
   const oneAtATime = yield* Semaphore.make(1)
-  let [root, count] = ["", 0]
+  let root = ""
+  let count = 0
   const make = Effect.gen(function*() {
     // The system may have deleted a root that was not used for days.
     if (root === "" || !existsSync(join(root, lockName))) root = yield* Scope.provide(watchedFolder(parent), scope)

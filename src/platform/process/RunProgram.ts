@@ -143,7 +143,8 @@ export interface ProgramLog {
 /** Reads standard error, and passes on a limited number of its lines. */
 export const hearLog = (stream: Readable, hear: (line: string) => void): ProgramLog => {
   let count = 0
-  let [rest, lastWords] = ["", ""]
+  let rest = ""
+  let lastWords = ""
   const say = (line: string) => {
     if (line.trim() === "" || count > limits.lines) return
     hear(count++ === limits.lines ? "… (further lines are dropped)" : line.slice(0, limits.line))

@@ -38,7 +38,8 @@ export class SteadyTime {
  * as the step. Only the `lignum` command calls this function: a library must not change its host's globals.
  */
 export const makeDateSteady = (): Clock.Clock => {
-  const [usual, wallTime] = [Clock.Clock.defaultValue(), Date.now]
+  const usual = Clock.Clock.defaultValue()
+  const wallTime = Date.now
   const wall: Clock.Clock = {
     currentTimeMillisUnsafe: wallTime,
     currentTimeMillis: Effect.sync(wallTime),

@@ -184,7 +184,9 @@ const hashSources = async (program: string): Promise<string> => {
 
 /** The circuit that a folder has from before, if it was compiled from the same sources and is not damaged. */
 const keptIn = async (directory: string, name: string, sources: string): Promise<CompiledCircuit | undefined> => {
-  const [r1cs, wasm, sym] = [path.join(directory, `${name}.r1cs`), path.join(directory, `${name}.wasm`), path.join(directory, `${name}.sym`)]
+  const r1cs = path.join(directory, `${name}.r1cs`)
+  const wasm = path.join(directory, `${name}.wasm`)
+  const sym = path.join(directory, `${name}.sym`)
   try {
     const { sources: compiledFrom, ...kept } = Schema.decodeUnknownSync(Kept)(await fs.readFile(path.join(directory, `${name}.json`), "utf8"))
     const isWhole = compiledFrom === sources && await hashFile(r1cs) === kept.r1csSha256 && await hashFile(wasm) === kept.wasmSha256

@@ -51,7 +51,9 @@ export const powerOf = ({ constraints, publicInputs }: Pick<CircuitSize, "constr
 /** Bytes of a circuit's proving key before the first contribution. Each contribution adds less than a kilobyte. */
 export const provingKeyBytes = (size: CircuitSize): number => {
   const { factorTerms, publicInputs, wires } = size
-  const [g1, g2, sections] = [64, 128, 10]
+  const g1 = 64
+  const g2 = 128
+  const sections = 10
   const header = 12 + 12 * sections + 4 + (5 * 4 + 2 * 32 + 3 * g1 + 3 * g2) + (64 + 4)
   const coefficients = 4 + (8 + termBytes) * (factorTerms + publicInputs + 1)
   const points = (2 * g1 + g2) * wires + g1 * (publicInputs + 1) + g1 * (wires - publicInputs - 1) + g1 * 2 ** powerOf(size)

@@ -65,7 +65,8 @@ export const cancelLine = (id: number, reason: CancelReason): string => JSON.str
 
 export const storedLine = (id: number): string => JSON.stringify({ id, request: "stored" })
 
-const [id, yes] = [Schema.Int, Schema.Literal(true)]
+const id = Schema.Int
+const yes = Schema.Literal(true)
 
 const answer = { id, cost: Schema.optionalKey(Wei) }
 

@@ -87,7 +87,8 @@ export const makeProver = (curve: Curve, zkey: Uint8Array): Prover => {
   const power = Math.log2(key.domain)
   // To the points between those of the domain, where the quotient by the domain's polynomial is a division by a constant.
   const increment = power === Fr.s ? Fr.shift : Fr.w[power + 1]!
-  const [sumInG1, sumInG2] = [makeMultiExponentiation(curve, "G1"), makeMultiExponentiation(curve, "G2")]
+  const sumInG1 = makeMultiExponentiation(curve, "G1")
+  const sumInG2 = makeMultiExponentiation(curve, "G2")
 
   /** Values of the constraints' three sides over the domain. */
   const evaluate = (witness: Uint8Array) =>

@@ -139,7 +139,8 @@ export const make = Effect.fn("Barretenberg.make")(function*({ niceness = 0, set
     verify: ({ key, verifier }: Pick<ProvingKey, "key" | "verifier">, { proof, publicInputs }: HonkProof): Effect.Effect<boolean, BarretenbergFailed> =>
       Effect.gen(function*() {
         const job = yield* jobFolder
-        const [inputsFile, proofFile] = [path.join(job, "public_inputs"), path.join(job, "proof")]
+        const inputsFile = path.join(job, "public_inputs")
+        const proofFile = path.join(job, "proof")
         yield* files.writeFile(inputsFile, publicInputs)
         yield* files.writeFile(proofFile, proof)
         const { exitCode, printed } = yield* run("verify", ["-k", key, "-i", inputsFile, "-p", proofFile, "-t", targets[verifier]])

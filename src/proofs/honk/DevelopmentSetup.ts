@@ -68,7 +68,8 @@ const writeProgram = async (folder: string): Promise<void> => {
     return [g1, g2, createHash("sha256").update(g2).digest()]
   }
   const program = await readFile(original)
-  const [canonical, development] = [await constantsOf(trustedSetup), await constantsOf(folder)]
+  const canonical = await constantsOf(trustedSetup)
+  const development = await constantsOf(folder)
   for (const [i, constant] of canonical.entries()) {
     let at = program.indexOf(constant)
     if (at < 0) throw new Error("this version of bb holds the canonical setup in another form")

@@ -61,7 +61,8 @@ export const readSetup = Effect.fn("readSetup")(function*(folder: string): Effec
   // The package has only compressed points. In another folder, they may be an unchecked download.
   const isCompressed = isPackaged(folder) && !existsSync(path.join(folder, setupFiles.g1))
   const g1File = isCompressed ? setupFiles.compressedG1 : setupFiles.g1
-  const [g1, g2] = [path.join(folder, g1File), path.join(folder, setupFiles.g2)]
+  const g1 = path.join(folder, g1File)
+  const g2 = path.join(folder, setupFiles.g2)
   const size = yield* reading(g1, async () => {
     const file = await open(g1)
     try {

@@ -98,7 +98,8 @@ const areConsecutive = async (curve: Curve, points: Buffer, g2: Buffer): Promise
   ])
   const scalars = new Uint8Array((count - 1) * 32)
   for (let i = 0; i < count - 1; i++) crypto.getRandomValues(scalars.subarray(i * 32, i * 32 + 16))
-  const [earlier, later] = [await G1.multiExpAffine(affine!.slice(0, -pointLength), scalars), await G1.multiExpAffine(affine!.slice(pointLength), scalars)]
+  const earlier = await G1.multiExpAffine(affine!.slice(0, -pointLength), scalars)
+  const later = await G1.multiExpAffine(affine!.slice(pointLength), scalars)
   const secret = G2.fromObject([[fieldAt(g2, 0), fieldAt(g2, 32)], [fieldAt(g2, 64), fieldAt(g2, 96)], [1n, 0n]])
   return pairingEq(G1.neg(later), G2.one, earlier, secret)
 }
@@ -107,7 +108,8 @@ const areConsecutive = async (curve: Curve, points: Buffer, g2: Buffer): Promise
 const check = async (compressed: string, { directory, onProgress, points, trusted = trustedSetup }: FetchOptions, signal: AbortSignal): Promise<void> => {
   const g2 = await readFile(path.join(trusted, setupFiles.g2))
   const unfinished = path.join(directory, `${setupFiles.g1}.part`)
-  const [source, target] = [await open(compressed), await open(unfinished, "w")]
+  const source = await open(compressed)
+  const target = await open(unfinished, "w")
   const curve = await curves.getCurveFromName("bn128", { singleThread: true })
   try {
     // The first point is the generator, and each step begins with the last point of the one before.

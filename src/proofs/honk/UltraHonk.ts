@@ -45,7 +45,8 @@ const make = Effect.fn("UltraHonk.make")(function*({ keys: directory, maxLeaves 
   const { headersOf, proveAncestry, verifyAncestry } = headerChains(id, maxHeaders)
 
   /** Merges and proofs for L1 take 2 GB and all cores. An update is already worth money, so it does not wait for merges. */
-  const [merging, settling] = [withMachineLock("proof"), withMachineLock("proof", true)]
+  const merging = withMachineLock("proof")
+  const settling = withMachineLock("proof", true)
 
   const rangeOf = ({ bytes, statement }: Proof): Result.Result<HonkProver.ProvenRange, string> =>
     Result.map(decodeTree(bytes, statement.leaves.length), (tree) => ({ statement, tree }))

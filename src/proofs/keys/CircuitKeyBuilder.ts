@@ -70,11 +70,14 @@ export const runPhaseTwo = Effect.fn("runPhaseTwo")(function*(options: {
     latest = next
   })
   for (let i = 1; i <= options.contributions; i++) {
-    const [from, to, contributor] = [latest, file(i), `lignum ${i}`]
+    const from = latest
+    const to = file(i)
+    const contributor = `lignum ${i}`
     yield* advance(contributor, to, contribute({ ...begin(`contribution ${i}`), from, to, name: contributor, entropy }))
   }
   if (beacon !== undefined) {
-    const [from, to] = [latest, file("beacon")]
+    const from = latest
+    const to = file("beacon")
     yield* advance("beacon", to, applyBeacon({ ...begin("beacon"), from, to, beacon }))
   }
 

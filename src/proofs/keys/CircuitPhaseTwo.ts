@@ -80,7 +80,8 @@ export const verifyPhaseTwo = Effect.fnUntraced(function*(
 ): Effect.fn.Return<ReadonlyArray<VerifiedContribution>, KeySetupFailed> {
   const { contributions, hear } = listener()
   yield* setupStep(step, async (logger, { zKey }) => {
-    const [tau, key] = [await sourceOf(ptau), typeof provingKey === "string" ? await sourceOf(provingKey) : provingKey]
+    const tau = await sourceOf(ptau)
+    const key = typeof provingKey === "string" ? await sourceOf(provingKey) : provingKey
     const listening = { ...logger, info: (message: string) => (hear(message), logger.info(message)) }
     return "initial" in start
       ? zKey.verifyFromInit(await sourceOf(start.initial), tau, key, listening)

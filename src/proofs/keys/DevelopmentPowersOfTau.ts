@@ -56,7 +56,9 @@ interface Section {
 /** Computes the sections of points. Their numbers and contents are those of snarkjs' `powersoftau prepare phase2`. */
 const drawSections = async (curve: Curve, power: number, entropy: string): Promise<ReadonlyArray<Section>> => {
   const { Fr } = curve
-  const [tau, alpha, beta] = [drawSecret(curve, entropy), drawSecret(curve, entropy), drawSecret(curve, entropy)]
+  const tau = drawSecret(curve, entropy)
+  const alpha = drawSecret(curve, entropy)
+  const beta = drawSecret(curve, entropy)
   const size = 2 ** power * scalarSize
   const allPowers = await powersOf(curve, tau, 2 ** (power + 1))
   // Quotients of polynomials of this power have one coefficient less than twice its domain.

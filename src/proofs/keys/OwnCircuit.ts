@@ -56,7 +56,8 @@ const publicSignals = async ({ publicInputs, sym }: CompiledCircuit): Promise<Re
 
 /** What L1 or the node would miss in a circuit, and how to mend it. */
 const faultOf = async (circuit: CompiledCircuit): Promise<Pick<CircuitUnsuitable, "reason" | "remedy"> | undefined> => {
-  const [found, due] = [await publicSignals(circuit), publicInputNames.block]
+  const found = await publicSignals(circuit)
+  const due = publicInputNames.block
   const main = `component main {public [${due.join(", ")}]}`
   if (found.join() !== due.join()) {
     return {

@@ -13,7 +13,8 @@ export const databaseCheck = (database: Redacted.Redacted<string>): Check => ({
   look: Effect.match(tryConnecting(database, answerWithin), {
     onSuccess: () => undefined,
     onFailure: (error): Condition => {
-      const [url, reason] = [error.url, explanationOf(error)]
+      const url = error.url
+      const reason = explanationOf(error)
       return error.isTransient ? { _tag: "DatabaseUnavailable", reason: `${url}: ${reason}` } : { _tag: "DatabaseRefuses", url, reason }
     }
   })

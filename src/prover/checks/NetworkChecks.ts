@@ -59,7 +59,8 @@ export const ledgerCheck = (url: string, deployment: Deployment): Check => {
 const tcpAddressOf = (address: string): Address | undefined => {
   const components = multiaddr(address).getComponents()
   const valueOf = (...names: ReadonlyArray<string>) => components.find(({ name }) => names.includes(name))?.value
-  const [host, port] = [valueOf("ip4", "ip6", "dns", "dns4", "dns6"), valueOf("tcp")]
+  const host = valueOf("ip4", "ip6", "dns", "dns4", "dns6")
+  const port = valueOf("tcp")
   return host === undefined || port === undefined ? undefined : { host, port: Number(port) }
 }
 

@@ -44,7 +44,8 @@ export const makeBatches = <Request, Answer, R>(
     let closed = false
 
     const next = (): ReadonlyArray<Asked<Request, Answer>> => {
-      let [count, weight] = [0, 0]
+      let count = 0
+      let weight = 0
       for (const { request } of waiting) {
         weight += limits.weigh(request)
         if (count > 0 && (count === limits.most || weight > limits.weight)) break

@@ -26,7 +26,8 @@ export class HostProvers {
 
   /** Jobs require the stated memory. So a host whose prover needs less, and fits, says that it has the stated amount. */
   get can(): Capabilities {
-    const [systems, machine] = [this.#systems, this.#machine]
+    const systems = this.#systems
+    const machine = this.#machine
     const fitting = systems.filter((system) => (this.#offers.get(system)?.memory ?? Infinity) <= machine.memory)
     // Keys before and after an upgrade have one name, and the same prover.
     const offerOf = (system: System) => this.#offers.get(system) ?? [...this.#offers].find(([{ id }]) => id === system.id)?.[1]

@@ -63,7 +63,9 @@ export class JobsDesk extends Context.Service<JobsDesk, RoleShape<typeof JobsRpc
   static readonly layer = Layer.effect(
     JobsDesk,
     Effect.gen(function*() {
-      const [jobs, store, files] = [yield* Jobs, yield* Store, yield* ProofFiles]
+      const jobs = yield* Jobs
+      const store = yield* Store
+      const files = yield* ProofFiles
       const known = (job: JobId) =>
         Effect.flatMap(jobs.get(job), (found) => Option.isSome(found) ? Effect.succeed(found.value) : Effect.fail(new JobUnknown({ job })))
       return JobsDesk.of({

@@ -267,7 +267,8 @@ const withoutVerdict = (job: JobId, defect: unknown): OutputInvalid => {
 export const proofCheck: Layer.Layer<OutputCheck, never, ProofSystem> = Layer.effect(
   OutputCheck,
   Effect.gen(function*() {
-    const [systems, files] = [yield* allSystems, yield* ProofFiles]
+    const systems = yield* allSystems
+    const files = yield* ProofFiles
     return OutputCheck.of((spec, output) =>
       check(systems, spec, output).pipe(
         Effect.provideService(ProofFiles, files),

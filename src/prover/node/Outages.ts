@@ -10,7 +10,8 @@ import { Alarms } from "../../platform/telemetry/Alarms.ts"
 const interval = Duration.seconds(10)
 
 const look: Effect.Effect<void, never, Alarms | Database> = Effect.gen(function*() {
-  const [{ observe }, { trouble, unreadable }] = [yield* Alarms, yield* Database]
+  const { observe } = yield* Alarms
+  const { trouble, unreadable } = yield* Database
   const rows = yield* unreadable.leftOut
   yield* observe("the database's rows", rows.map((row): Condition => ({ _tag: "RowUnreadable", ...row })))
   const reason = yield* trouble

@@ -88,7 +88,8 @@ export const peersPort = Effect.fnUntraced(function*(
   laterBootstrap?: Stream.Stream<ReadonlyArray<string>>
 ) {
   if (gossip === undefined) return Layer.empty
-  const [domain, identity] = [hintDomain(deployment), identityFrom(peerKey)]
+  const domain = hintDomain(deployment)
+  const identity = identityFrom(peerKey)
   const secret = hintSecretOf(signer, identity)
   let vouched = prover && (yield* authorisationOf(prover, domain, secret))
   return Layer.unwrap(Effect.gen(function*() {

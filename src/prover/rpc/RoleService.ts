@@ -128,7 +128,8 @@ const connectService = <Rpcs extends Rpc.Any>(
     const client = yield* (RpcClient.make(group) as Effect.Effect<Record<string, Method>, never, RpcClient.Protocol | Scope.Scope>)
       .pipe(Effect.provideService(RpcClient.Protocol, protocol))
     // Calls that wait for an event have a separate limit, so that they do not block the others.
-    const [calls, waits] = [yield* Semaphore.make(maxCalls), yield* Semaphore.make(maxWaits)]
+    const calls = yield* Semaphore.make(maxCalls)
+    const waits = yield* Semaphore.make(maxWaits)
     const methods: Record<string, Method> = {}
     for (const [name, rpc] of group.requests) {
       const deadline = deadlineOf(rpc)

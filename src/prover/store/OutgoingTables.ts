@@ -80,7 +80,8 @@ export const outgoingTables = Effect.gen(function*() {
   /** The first of some blocks, and when the first and the last of them were proven, by any prover. */
   const provenFor = Effect.fnUntraced(function*(blocks: ReadonlyArray<number>) {
     if (blocks.length === 0) return { first: null, firstProofAt: null, lastProofAt: null }
-    const [first, last] = [Math.min(...blocks), Math.max(...blocks)]
+    const first = Math.min(...blocks)
+    const last = Math.max(...blocks)
     const [proven] = yield* readSpan(sql`SELECT min(at) AS "firstProofAt", max(at) AS "lastProofAt" FROM
       (SELECT min(kept_at) AS at FROM proofs WHERE end_number BETWEEN ${first} AND ${last} GROUP BY end_number) AS blocks`)
     return { first, ...proven! }

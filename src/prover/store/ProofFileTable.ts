@@ -24,7 +24,8 @@ export const layer: Layer.Layer<never, never, Database> = Layer.effect(
   Effect.map(Database, ({ commit, dialect, read, sql }): ProofFiles => {
     const write = (statement: Effect.Effect<unknown, SqlError.SqlError>) => Effect.asVoid(Effect.orDie(commit(withoutNews(statement))))
     // Several files at once would take all connections to Postgres, and leave none for the host's heartbeats.
-    const [uplink, downlink] = [Semaphore.makeUnsafe(1), Semaphore.makeUnsafe(1)]
+    const uplink = Semaphore.makeUnsafe(1)
+    const downlink = Semaphore.makeUnsafe(1)
     // An upload locks only its own file, so it can wait out a hiccup of the line without holding up other hosts.
     const bePatient = dialect === "postgres"
       ? Effect.asVoid(sql`SET LOCAL idle_in_transaction_session_timeout = '10s'`)

@@ -76,7 +76,8 @@ export const createOnce = Effect.fnUntraced(function*(
   L1StepFailed | ConfigurationUnusable | PlatformError.PlatformError,
   FileSystem.FileSystem
 > {
-  const [step, creation] = [`deploying ${name}`, keccak256(concat([predecessor, data]))]
+  const step = `deploying ${name}`
+  const creation = keccak256(concat([predecessor, data]))
   let entries = yield* readJournal(journal)
   const find = (blockNumber: bigint): Effect.Effect<Option.Option<Created>, L1StepFailed, L1Client> =>
     Effect.findFirst(

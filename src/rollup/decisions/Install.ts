@@ -39,7 +39,8 @@ export const warnOfSuccessor = Effect.fnUntraced(function*(rollup: RollupFiles, 
 const announce = Effect.fnUntraced(
   function*({ delay, dueAt, named }: Registry, ends: boolean, { isDisabled, revivals }: Objections): L1Step<void> {
     if (isDisabled) return
-    const [from, until] = [timeOf(dueAt), timeOf(dueAt + delay)]
+    const from = timeOf(dueAt)
+    const until = timeOf(dueAt + delay)
     yield* Effect.logInfo(
       `the successor ${named} is named. To install it, run this command again between ${from} and ${until}`
     )

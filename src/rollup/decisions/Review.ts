@@ -40,7 +40,8 @@ const describeHandOver = Effect.fnUntraced(function*(
   { deployment, registry, validator }: Reviewer & Review,
   { validators }: DecisionOf<"hand-over">
 ): Effect.fn.Return<Lines, ReviewFailed, L1Client> {
-  const [before, after] = [registry.validators.publicKeys, keysOf(validators)]
+  const before = registry.validators.publicKeys
+  const after = keysOf(validators)
   if (before.join() === after.join()) {
     return yield* refuse("these validators are active already. Edit `validators` in rollup.json, and propose again")
   }

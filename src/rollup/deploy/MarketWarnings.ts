@@ -51,7 +51,8 @@ export function* marketWarnings(
     yield `an update passes ${Math.floor(rules.updateBlocks / terms.checkpointInterval)} checkpoints, which cost gas, ` +
       `and settle nothing sooner: raise \`checkpointInterval\` to ${rules.updateBlocks}`
   }
-  const [advance, update] = [advanceOf(terms), fullUpdateCost(rules, baseFee)]
+  const advance = advanceOf(terms)
+  const update = fullUpdateCost(rules, baseFee)
   if (advance < update) {
     yield `\`market.advance\` is ${ether(advance)}, and a full update takes up to ${ether(update)} at the present ` +
       "base fee. The fund may refund too little: raise or remove the value"

@@ -18,7 +18,8 @@ import { type Refund, refundsUnder } from "../refund/Refunds.ts"
 export const withRules = (rollup: Deployable, change: Partial<MarketRules>): Deployable => {
   const file = withChangedRules(rollup.file, change)
   const { parameters } = file
-  const [contracts, options] = [{ ...rollup.contracts, parameters }, { ...rollup.options, parameters }]
+  const contracts = { ...rollup.contracts, parameters }
+  const options = { ...rollup.options, parameters }
   return { ...rollup, file, contracts, options }
 }
 

@@ -83,7 +83,8 @@ const dailyProvingCost = ({ cost, load, parameters, provers }: RedundancyBasis):
 /** @param provenPart of the blocks of an update that gets a redundant proof */
 const workersFact = ({ latencyWorkers, workers }: Forecast, share: number, provenPart: number): Fact => {
   const needed = (part: number): number => Math.min(Math.ceil(part * latencyWorkers), workers - latencyWorkers)
-  const [expected, most] = [needed(share * provenPart), needed(provenPart)]
+  const expected = needed(share * provenPart)
+  const most = needed(provenPart)
   const ifAll = most === expected ? "" : `, or ${most} if every update got one`
   const rest = latencyWorkers + expected < workers ? ". The rest are spare" : ""
   return ["  for redundancy", expected.toLocaleString("en"), `make the expected redundant proofs${ifAll}${rest}`]

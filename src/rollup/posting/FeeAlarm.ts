@@ -42,7 +42,8 @@ const warn = ({ message }: Error): Effect.Effect<void> => Effect.logWarning(`\`p
 const load = (file: string, vault: Address): Effect.Effect<Readings, never, FileSystem.FileSystem> =>
   Effect.gen(function*() {
     if (!(yield* (yield* FileSystem.FileSystem).exists(file))) return []
-    const [stored, now] = [yield* readConfigurationFile(FeesFile, file), yield* Clock.currentTimeMillis]
+    const stored = yield* readConfigurationFile(FeesFile, file)
+    const now = yield* Clock.currentTimeMillis
     // After a longer stop, all that another poster has paid meanwhile would count for one day.
     return stored.vault === vault && stored.readings.some(({ at }) => at > now - day) ? stored.readings : []
   }).pipe(Effect.catch((error) => Effect.as(warn(error), [])))

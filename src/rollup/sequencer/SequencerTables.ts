@@ -45,7 +45,8 @@ const jsonOf = <A>(schema: Schema.Codec<A, any>) => {
 /** Opens the tables behind the `SqlClient`, and creates them with the state of the first block if necessary. */
 export const openSequencerTables = Effect.fnUntraced(function*<State, Input>(types: StoredTypes<State, Input>, first: number) {
   const sql = yield* SqlClient.SqlClient
-  const [state, input] = [jsonOf(types.state), jsonOf(types.input)]
+  const state = jsonOf(types.state)
+  const input = jsonOf(types.input)
   const putState = (number: number, after: State) => sql`INSERT INTO state ${sql.insert({ number, state: state.encode(after) })}`
 
   yield* Migrator.make({})({ loader: migrations, table: "sequencer_migrations" }).pipe(Effect.mapError(damaged))

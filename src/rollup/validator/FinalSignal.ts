@@ -66,7 +66,8 @@ export const signalPort = (client: PublicClient, { block, feeSignal, rollup }: J
   const statedLater = Effect.fnUntraced(function*(at: number, missing: L1Unavailable) {
     const later = (yield* latestBlock(client)).number - recentBlocks
     if (later <= at) return yield* missing
-    const [wanted, kept] = [yield* blockAt(at), yield* blockAt(later)]
+    const wanted = yield* blockAt(at)
+    const kept = yield* blockAt(later)
     const isSameEpoch = epochOf(rollup.parameters, wanted.timestamp) === epochOf(rollup.parameters, kept.timestamp)
     return yield* isSameEpoch && (yield* raises(at + 1, later)).length === 0 ? stated(later) : missing
   })

@@ -149,7 +149,8 @@ export class FinalTimes {
   readonly #dropReplaced = Effect.fnUntraced(function*(this: FinalTimes, final: Block): Step<Note | undefined> {
     const sql = this.#sql
     const notes = yield* sql<Note>`SELECT * FROM final_time WHERE height <= ${final.height} ORDER BY height`
-    let [kept, dropped] = [0, notes.length]
+    let kept = 0
+    let dropped = notes.length
     while (kept < dropped) {
       const middle = (kept + dropped) >> 1
       const { hash, height } = notes[middle]!

@@ -57,7 +57,8 @@ export const openSigningRecord = Effect.fnUntraced(function*(
   yield* migrateRecord(sql)
   return {
     note: Effect.fnUntraced(function*(by, checkpoint) {
-      const [signatory, { number }] = [nameOf(by), checkpoint]
+      const signatory = nameOf(by)
+      const { number } = checkpoint
       yield* sql`INSERT OR IGNORE INTO signed ${sql.insert({ signatory, number, block: blockOf(checkpoint) })}`
       const [first] = yield* sql<{ block: string }>`SELECT block FROM signed WHERE signatory = ${signatory} AND number = ${number}`
       yield* expectSame(first!.block, checkpoint)

@@ -58,7 +58,8 @@ const liveChain = ({ events, l1State }: Reading): ReadonlyArray<CheckpointRegist
 const deadlinesOf = (l1State: WatchedState, now: number): Deadlines | null => {
   const { idleFallback, idleSince, proofDeadline, revertDueAt, turn, turnLength } = l1State
   if (idleSince === 0) return null
-  const [raceEnd, deadlineAt] = [idleSince + idleFallback, idleSince + proofDeadline]
+  const raceEnd = idleSince + idleFallback
+  const deadlineAt = idleSince + proofDeadline
   // No update ends a turn, and new turns wait for the end of the one in which the last update came.
   const isOldTurn = turn.isOn && turn.endsAt - turnLength <= idleSince
   return {
@@ -112,7 +113,8 @@ const pricePaid = (chain: ReadonlyArray<CheckpointRegistered>): bigint | null =>
 }
 
 const gasPerDayIn = (chain: ReadonlyArray<CheckpointRegistered>): number | null => {
-  const [newest, oldest] = [chain[0], chain.at(-1)]
+  const newest = chain[0]
+  const oldest = chain.at(-1)
   if (newest === undefined || oldest === undefined || timeOf(newest) === timeOf(oldest)) return null
   const gas = newest.checkpoint.totalProverGas - oldest.checkpoint.totalProverGas
   return Math.round(Number(gas) * day / (timeOf(newest) - timeOf(oldest)))
@@ -195,7 +197,8 @@ export const summarize = (reading: Reading, config: RollupConfig, told: Told): S
   const { parameters, price } = config
   const { account, events, l1, l1State } = reading
   const { fund, multiplier, reserve } = l1State
-  const [window, chain] = [windowOf(reading), liveChain(reading)]
+  const window = windowOf(reading)
+  const chain = liveChain(reading)
   const settling = settlingOf(reading, chain, config)
   const bookedRuns = bookedRunsIn(events, l1State, rulesOf(parameters))
   return {

@@ -127,7 +127,8 @@ export const settlingFigures = (summary: Summary): ReadonlyArray<Figure> => {
 }
 
 const runwayText = (summary: Summary, { balanceWei, days, perDayWei }: Runway): Pick<Figure, "note" | "value"> => {
-  const [holds, window] = [`holds ${ether(balanceWei)}`, windowText(summary)]
+  const holds = `holds ${ether(balanceWei)}`
+  const window = windowText(summary)
   const or = (value: string): string => balanceWei === 0n ? "empty" : value
   if (perDayWei === null) return { value: or(unknown), note: `${holds}; too few events to say how long it lasts` }
   if (days === null) return { value: or("not shrinking"), note: `${holds}; no net spending in ${window}` }

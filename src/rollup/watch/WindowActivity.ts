@@ -37,7 +37,8 @@ export const proversIn = (events: Events, { proverCount, provers }: WatchedState
   }
   const allBlocks = blocksIn(rewards)
   const records = Array.from(new Set([...provers, ...credits.keys(), ...updates.keys()]), (address): ProverRecord => {
-    const [earned, submitted] = [credits.get(address) ?? [], updates.get(address) ?? []]
+    const earned = credits.get(address) ?? []
+    const submitted = updates.get(address) ?? []
     const blocks = blocksIn(earned)
     return {
       address,

@@ -90,7 +90,8 @@ describe("logs that an answer lacks", () => {
 })
 
 it("other fibers run while the follower folds a long history", async () => {
-  let [folded, most] = [0, 0]
+  let folded = 0
+  let most = 0
   const step = (work: () => void) => {
     folded = 0
     work()

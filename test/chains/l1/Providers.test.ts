@@ -113,7 +113,8 @@ describe("providers over HTTP", () => {
 
   it.live("a program that keeps running trusts no provider after one failure of the other, nor do its steps", () =>
     Effect.gen(function*() {
-      const [liar, sound] = [yield* soundProvider, yield* soundProvider]
+      const liar = yield* soundProvider
+      const sound = yield* soundProvider
       for (const each of [liar, sound]) each.lie("eth_getCode", () => "0x60")
       sound.lie("eth_getBalance", () => Promise.reject(new RpcRefusal("internal error")))
       const rollup = { url: `${liar.url},${sound.url}`, deployment: { chainId: 1, registry: account, vault: account } }
@@ -124,7 +125,9 @@ describe("providers over HTTP", () => {
 
   it.live("commands compare answers about money, and do not wait for a provider that fails", () =>
     Effect.gen(function*() {
-      const [first, second, third] = [yield* soundProvider, yield* soundProvider, yield* soundProvider]
+      const first = yield* soundProvider
+      const second = yield* soundProvider
+      const third = yield* soundProvider
       const balanceBy = (url: string) => {
         const { reader } = Effect.runSync(commandClient({ url, chainId: 1 }))
         return () => reader.getBalance({ address: account })

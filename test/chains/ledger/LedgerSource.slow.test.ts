@@ -86,7 +86,8 @@ for (const [name, layer] of ledgers) {
 
     it.effect("genesis, witnesses and checkpoints are what the ledger has; what it does not have is unavailable and says so", () =>
       withLedger(Effect.gen(function*() {
-        const [source, local] = [yield* LedgerSource, yield* Local]
+        const source = yield* LedgerSource
+        const local = yield* Local
         yield* produce(5)
         assert.deepStrictEqual(yield* source.genesis, yield* local.genesis)
         assert.deepStrictEqual(yield* source.witness(n(3)), yield* local.witness(n(3)))
@@ -99,11 +100,9 @@ for (const [name, layer] of ledgers) {
     it.effect("CP-4: readers at the newest block hear of a rebuild at once; one that waits for a later block hears of those before it", () =>
       withLedger(Effect.gen(function*() {
         yield* produce(6)
-        const [all, waiting, certified] = [
-          yield* Effect.flatMap(refs(0), collect),
-          yield* Effect.flatMap(refs(9), collect),
-          yield* Effect.flatMap(ids(0), collect)
-        ]
+        const all = yield* Effect.flatMap(refs(0), collect)
+        const waiting = yield* Effect.flatMap(refs(9), collect)
+        const certified = yield* Effect.flatMap(ids(0), collect)
         yield* onLocal(rebuildTo(3, 1))
         yield* produce(2)
         yield* settled

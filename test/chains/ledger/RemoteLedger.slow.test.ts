@@ -78,7 +78,8 @@ describe("RemoteLedger", () => {
 
   it.live("unpacks what a proxy has compressed, and reports it if that is cut short", () =>
     Effect.gen(function*() {
-      const [head, packed] = [Buffer.from("HTTP/1.0 200 OK\r\nContent-Encoding: gzip\r\n\r\n"), gzipSync("x".repeat(500_000))]
+      const head = Buffer.from("HTTP/1.0 200 OK\r\nContent-Encoding: gzip\r\n\r\n")
+      const packed = gzipSync("x".repeat(500_000))
       const read = (body) => Effect.flatMap(fileFrom((socket) => socket.end(Buffer.concat([head, body]))), Stream.runCollect)
       assert.strictEqual(Buffer.concat(yield* read(packed)).toString(), "x".repeat(500_000))
       assert.include((yield* Effect.flip(read(packed.subarray(0, -20)))).reason, "unexpected end of file")

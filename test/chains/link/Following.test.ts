@@ -137,7 +137,8 @@ test("a copy follows only addresses, and needs its server only once", function*(
 
 test("a copy outlives the link's server, and drops only silent addresses", function*() {
   const { ledgers, team } = yield* linked
-  const [second, third] = [yield* serve({ "/genesis": {} }), yield* serve({ "/genesis": {} })]
+  const second = yield* serve({ "/genesis": {} })
+  const third = yield* serve({ "/genesis": {} })
   team.answers["/join.json"] = fileAt([second.url])
   expect(yield* ledgers).toEqual([team.url, second.url])
   yield* TestClock.adjust("1 hour")

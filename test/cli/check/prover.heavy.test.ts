@@ -123,7 +123,8 @@ describe("lignum check prover", () => {
   })
 
   it("refuses a file of witnesses that would fill the memory", async () => {
-    const [keys, large] = [join(folder, "large"), join(folder, "large.json")]
+    const keys = join(folder, "large")
+    const large = join(folder, "large.json")
     writeStandIn(keys)
     fs.writeFileSync(large, "[")
     fs.truncateSync(large, 100e6)
@@ -133,7 +134,8 @@ describe("lignum check prover", () => {
   it("proves a ledger's blocks with their files, and blames the ledger for a changed file", async ({ onTestFinished }) => {
     const file = { size: 5, sha256: `0x${createHash("sha256").update("right").digest("hex")}` }
     const all = JSON.parse(fs.readFileSync(witnesses, "utf8")).map((witness) => ({ ...witness, file }))
-    let [content, downloads] = ["right", 0]
+    let content = "right"
+    let downloads = 0
     const server = createServer(({ url }, response) => {
       const [path, number] = url.split("?block=")
       if (path === "/witness-file") downloads++

@@ -7,7 +7,9 @@ const blocks = (count) => Array.from({ length: count }, (_, index) => block(inde
 const draw = (news, size = {}) => treeLines(play(...news).picture, { columns: 80, blocksPerUpdate: 8, merges: true, ...size }).map(stripVTControlCharacters)
 
 const leaves = [first, second, second, first, undefined, undefined, second, first].flatMap((prover, from) => prover ? [proof(from, prover)] : [])
-const [left, right, late] = [proof(0, first, second), proof(2, second, first), proof(6, second, first)]
+const left = proof(0, first, second)
+const right = proof(2, second, first)
+const late = proof(6, second, first)
 const whole = proof(0, first, second, second, first)
 const grown = [
   ...blocks(8),

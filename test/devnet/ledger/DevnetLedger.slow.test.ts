@@ -120,7 +120,8 @@ describe("price", () => {
         signals = quiet
         yield* produce(40)
         const headers = (yield* blocks(0, 75)).map(({ header }) => header)
-        const [prices, multipliers] = [headers.map(({ proverPrice }) => proverPrice), headers.map(({ signalMultiplier }) => signalMultiplier / 1_000_000n)]
+        const prices = headers.map(({ proverPrice }) => proverPrice)
+        const multipliers = headers.map(({ signalMultiplier }) => signalMultiplier / 1_000_000n)
         assert.strictEqual(prices[0], config.price.floor)
         assert.deepStrictEqual([multipliers.indexOf(2n), multipliers.lastIndexOf(2n)], [5, 34], "the signal changes after a checkpoint")
         const rising = prices.slice(4, 35)
@@ -146,7 +147,8 @@ describe("price", () => {
     yield* withLedger(
       Effect.gen(function*() {
         const ledger = yield* DevnetLedger
-        const [from, toOwner] = [AccountIndex.make(0), devnetGenesis(poor).tree.account(AccountIndex.make(0))!.owner]
+        const from = AccountIndex.make(0)
+        const toOwner = devnetGenesis(poor).tree.account(AccountIndex.make(0))!.owner
         const signed = signTransfer(
           new Transfer({ from, to: from, toOwner, amount: Wei.make(1n), maxProverFee: Wei.make(cap), nonce: Nonce.make(0n) }),
           devnetKey(poor, 0),
@@ -280,7 +282,8 @@ describe("restart", () => {
           filename,
           config: new DevnetLedgerConfig({ ...config, price })
         })
-      const [first, other] = [priceRuleFor(2, backlog), priceRuleFor(2, !backlog)]
+      const first = priceRuleFor(2, backlog)
+      const other = priceRuleFor(2, !backlog)
       assert.deepStrictEqual([yield* ruleAfterAsking(first), yield* ruleAfterAsking(other)], [first, first])
     }))
 

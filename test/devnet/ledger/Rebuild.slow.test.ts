@@ -153,7 +153,8 @@ describe("CP-4: a ledger follows a revert", () => {
     const [tip, parent, made] = yield* withLedger(
       Effect.gen(function*() {
         yield* produce(9)
-        const [tip, [, second]] = [yield* refAt(5), yield* checkpoints(0, 2)]
+        const tip = yield* refAt(5)
+        const [, second] = yield* checkpoints(0, 2)
         assert.isTrue(yield* rebuildTo(5, 1))
         yield* produce(4)
         assert.isFalse(yield* rebuildTo(5, 1))
@@ -183,7 +184,8 @@ describe("CP-4: a ledger follows a revert", () => {
       Effect.gen(function*() {
         const ledger = yield* DevnetLedger
         yield* produce(8)
-        const [tip, before] = [yield* refAt(5), yield* hashesUpTo(8)]
+        const tip = yield* refAt(5)
+        const before = yield* hashesUpTo(8)
         const [, second, third] = yield* checkpoints(0, 3)
         const elsewhere = BlockHash.make(toHex32(7n))
         const refusal = (to: BlockRef, parent: CheckpointId) => Effect.flip(ledger.rebuild({ tip: to, head: parent, generation: 1 }))
@@ -251,7 +253,9 @@ describe("CP-4: blocks that can be proven stay", () => {
         const ledger = yield* DevnetLedger
         const { seen } = yield* live(0)
         yield* produce(9)
-        const [before, dead, { pending }] = [yield* hashesUpTo(9), yield* certified(4), yield* ledger.status]
+        const before = yield* hashesUpTo(9)
+        const dead = yield* certified(4)
+        const { pending } = yield* ledger.status
         const ids = new Set(dead.map(({ id }) => id))
         for (const [generation, first] of [[1, 5], [2, 7]] as const) {
           assert.isTrue(yield* rebuildTo(3, generation))
@@ -334,7 +338,9 @@ describe("CP-4: readers of a ledger that replaces blocks", () => {
   it.effect("one far behind never sees what is gone; one at the tip just goes on; those ahead go back to the first replaced block", () =>
     withLedger(
       Effect.gen(function*() {
-        const [far, at, middle] = [yield* reader(0, 0), yield* reader(0, 4), yield* reader(2, 7)]
+        const far = yield* reader(0, 0)
+        const at = yield* reader(0, 4)
+        const middle = yield* reader(2, 7)
         const ahead = yield* live(0)
         yield* produce(9)
         yield* rebuildTo(4, 1)
@@ -355,7 +361,9 @@ describe("CP-4: readers of a ledger that replaces blocks", () => {
   it.effect("two rebuilds in a row, seen one by one or both at once, lead to the same chain", () =>
     withLedger(
       Effect.gen(function*() {
-        const [deep, shallow, late] = [yield* reader(0, 9), yield* reader(0, 3), yield* reader(0, 5)]
+        const deep = yield* reader(0, 9)
+        const shallow = yield* reader(0, 3)
+        const late = yield* reader(0, 5)
         const ahead = yield* live(0)
         yield* produce(9)
         yield* rebuildTo(6, 1)
@@ -409,9 +417,11 @@ describe("CP-4: readers of a ledger that replaces blocks", () => {
     Effect.gen(function*() {
       const { lose, unreliable } = yield* lostAnswers
       yield* Effect.gen(function*() {
-        const [ahead, late] = [yield* live(0), yield* reader(0, 6)]
+        const ahead = yield* live(0)
+        const late = yield* reader(0, 6)
         yield* produce(8)
-        const [tip, [, second]] = [yield* refAt(4), yield* checkpoints(0, 2)]
+        const tip = yield* refAt(4)
+        const [, second] = yield* checkpoints(0, 2)
         lose(true)
         assert.strictEqual((yield* Effect.flip((yield* DevnetLedger).rebuild({ tip, head: second!.checkpoint.id, generation: 1 })))._tag, "LedgerUnavailable")
         lose(false)

@@ -83,15 +83,23 @@ export const replay = (
   }
 
   const digests = Array.from({ length: count }, (_, i) => {
-    const [from, to, toOwner, amount, nonce] = [inputs.from[i]!, inputs.to[i]!, inputs.toOwner[i]!, inputs.amount[i]!, inputs.nonce[i]!]
-    const [maxProverFee, publicKey, balance] = [inputs.maxProverFee[i]!, inputs.publicKey[i]!, inputs.senderBalance[i]!]
+    const from = inputs.from[i]!
+    const to = inputs.to[i]!
+    const toOwner = inputs.toOwner[i]!
+    const amount = inputs.amount[i]!
+    const nonce = inputs.nonce[i]!
+    const maxProverFee = inputs.maxProverFee[i]!
+    const publicKey = inputs.publicKey[i]!
+    const balance = inputs.senderBalance[i]!
     assert.strictEqual(inputs.enabled[i], 1n)
     assert.isTrue(fee <= maxProverFee && balance >= amount + fee)
     const digest = poseidon2Tagged(1n, parameters.chainId * 2n ** 128n + from * 2n ** 96n + to * 2n ** 64n + nonce, amount * 2n ** 96n + maxProverFee, toOwner)
     assert.isTrue(verifyMessage(digest, { R8: inputs.signatureR8[i]!, S: inputs.signatureS[i]! }, publicKey))
     const owner = poseidon2(...publicKey)
     replace(from, inputs.senderSiblings[i]!, poseidon2(owner, balance, nonce), poseidon2(owner, balance - amount - fee, nonce + 1n))
-    const [created, held, sent] = [inputs.recipientCreated[i] === 1n, inputs.recipientBalance[i]!, inputs.recipientNonce[i]!]
+    const created = inputs.recipientCreated[i] === 1n
+    const held = inputs.recipientBalance[i]!
+    const sent = inputs.recipientNonce[i]!
     assert.isTrue(held + amount < 2n ** 96n && (!created || held + sent === 0n))
     replace(to, inputs.recipientSiblings[i]!, created ? 0n : poseidon2(toOwner, held, sent), poseidon2(toOwner, held + amount, sent))
     return digest

@@ -100,7 +100,8 @@ describe("hashes of the ledger's data", () => {
   })
 
   it("the transactions root is a tree over the slots, an unused slot is 0", () => {
-    const [a, b] = [transfer.digest(chainId), new Transfer({ ...transfer, from: AccountIndex.make(4) }).digest(chainId)]
+    const a = transfer.digest(chainId)
+    const b = new Transfer({ ...transfer, from: AccountIndex.make(4) }).digest(chainId)
     const other = new Transfer({ ...transfer, from: AccountIndex.make(4) })
     const empty = poseidon2Node([0n, 0n, 0n, 0n])
     assert.strictEqual(transactionsRoot([], chainId, 2), toHex32(empty))

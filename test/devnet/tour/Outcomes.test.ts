@@ -17,7 +17,8 @@ const updateOf = (transaction, from, timestamp) => ({
 })
 const credit = (transaction, account, kind, amount) => ({ _tag: "Credited", at: at(transaction), account, kind, amount: amount * milliEther })
 
-const [update, next] = [updateOf("one", 0, 18_060n), updateOf("two", 8, 20_000n)]
+const update = updateOf("one", 0, 18_060n)
+const next = updateOf("two", 8, 20_000n)
 const race = {
   leaf: credit("one", first, "leaf", 2n),
   otherLeaf: credit("one", second, "leaf", 3n),

@@ -5,7 +5,8 @@ import { ether, leaves, Scenario } from "./scenario.ts"
 describe("RW-8: what proofs claim is certified", () => {
   it("RW-8: the first checkpoint that continues END limits the fees of all blocks since genesis", () => {
     const scenario = new Scenario()
-    const [two, four] = [scenario.checkpoint(2), scenario.checkpoint(4)]
+    const two = scenario.checkpoint(2)
+    const four = scenario.checkpoint(4)
     const thief = leaves(1, 1, prover(9), 2n * ether + 1n)
     const refused = ["RW8_FeesNotCertified", 2n * ether + 1n, 2n * ether]
     assert.deepEqual(scenario.refusedUpdate(scenario.updateTo(1, [two], { leaves: thief })), refused)
@@ -28,7 +29,8 @@ describe("RW-8: what proofs claim is certified", () => {
 
   it("RW-8: a revert gives nothing back", () => {
     const scenario = new Scenario()
-    const [two, four] = [scenario.checkpoint(2), scenario.checkpoint(4)]
+    const two = scenario.checkpoint(2)
+    const four = scenario.checkpoint(4)
     scenario.submit(scenario.updateTo(3, [two, four]))
     scenario.wait(2n * 86_400n)
     scenario.revert(two, four)

@@ -4,7 +4,8 @@ import { defaultParameters } from "../../../src/domain/contracts/ProtocolParamet
 import { raceTerms, updateCredits } from "../../../src/domain/contracts/UpdateRewards.ts"
 import { prover } from "../builders.ts"
 
-const [one, other] = [prover(1), prover(2)]
+const one = prover(1)
+const other = prover(2)
 const market = { ...noMarketRules, refundMaxBaseFee: 1n, refundUpdateGas: 100_000, updateBlocks: 4, minPot: 10n ** 9n }
 
 /** Four blocks whose merge shares do not divide by three. Gas costs one wei. */

@@ -9,14 +9,14 @@ import { prover } from "../builders.ts"
 
 const ether = 10n ** 18n
 /** CPU seconds with 64 and with 2 transfers a block, as `bench -- transfer-cost` measured them. */
-const [large, small]: readonly [ProofCosts, ProofCosts] = [
-  { block: 26, merge: 51, blocksPerMerge: 1, settlement: 29 },
-  { block: 1, merge: 36, blocksPerMerge: 8, settlement: 28 }
-]
+const large: ProofCosts = { block: 26, merge: 51, blocksPerMerge: 1, settlement: 29 }
+const small: ProofCosts = { block: 1, merge: 36, blocksPerMerge: 8, settlement: 28 }
 const blocks = 16
 
 /** Three provers with the same time: one proves blocks, one merges, and one does whatever is next, as lignum's planner does. */
-const [provesBlocks, merges, doesBoth] = [prover(1), prover(2), prover(3)]
+const provesBlocks = prover(1)
+const merges = prover(2)
+const doesBoth = prover(3)
 
 /** Shares the work of many updates out, and returns what each prover earned in a second of work, in thousandths of an ether. */
 const earningsBy = (shares: ProtocolParameters["shares"], costs: ProofCosts): ReadonlyMap<Address, number> => {

@@ -11,7 +11,9 @@ import { prover, ref } from "../builders.ts"
 import { bystander, ether, hour, leaves, only, Scenario, transitionOf } from "./scenario.ts"
 
 const share = ether / 10n
-const [first, second, third] = [prover(0x11), prover(0x12), prover(0x13)]
+const first = prover(0x11)
+const second = prover(0x12)
+const third = prover(0x13)
 
 /** An update of blocks 1 to 3, by default prover 1's work, which opened a redundancy turn. */
 const opened = (paid: ReadonlyArray<Leaf> = leaves(1, 3), parameters: Partial<ProtocolParameters> = {}) => {
@@ -187,7 +189,8 @@ describe("RW-4: a redundant proof", () => {
     const scenario = new Scenario({ redundancyWindow: 48 * 3600 })
     scenario.provers(first, second)
     scenario.call({ _tag: "Fund", amount: ether })
-    const [three, nine] = [scenario.checkpoint(3), scenario.checkpoint(9)]
+    const three = scenario.checkpoint(3)
+    const nine = scenario.checkpoint(9)
     scenario.wait(24n * hour + 1n)
     const before = scenario.state
     const update = scenario.updateTo(3, [three])

@@ -8,7 +8,8 @@ const Cuts = Schema.Array(Schema.Int.check(Schema.isBetween({ minimum: 0, maximu
 
 describe("RW-2: a pot's split", () => {
   it.prop("RW-5: the parts sum to fees and bonus, for every split", [Amount, Amount, Cuts, Schema.Boolean], ([some, more, cuts, mergeWork]) => {
-    const [fees, bonus] = [some / 2n, more / 2n]
+    const fees = some / 2n
+    const bonus = more / 2n
     const [a, b, c, d] = [...cuts].sort((x, y) => x - y) as [number, number, number, number]
     const shares = new RewardShares({ leaf: a, merge: b - a, submission: c - b, redundancy: d - c, reserve: 10_000 - d })
     const parts = splitPot(Wei.make(fees), shares, mergeWork, Wei.make(bonus))

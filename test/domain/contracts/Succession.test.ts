@@ -44,7 +44,8 @@ describe("ST-10: a successor of the state update", () => {
 
   it("ST-11: resumes at a checkpoint that is not before the tip, and claims its sums", () => {
     const scenario = new Scenario()
-    const [early, last] = [scenario.checkpoint(1), scenario.checkpoint(4)]
+    const early = scenario.checkpoint(1)
+    const last = scenario.checkpoint(4)
     scenario.submit(scenario.updateTo(2, [early, last]))
     name(scenario, { ...candidate, resumeAt: early })
     assert.deepEqual(scenario.wait(delay).refused({ _tag: "InstallSuccessor" }), ["ST11_CannotResume", early.id, 2n])

@@ -4,7 +4,8 @@ import { Leaf } from "../../../src/domain/Proof.ts"
 import { redundantEarnings, Transition, transitionClaim } from "../../../src/domain/contracts/Transition.ts"
 import { prover, range } from "../builders.ts"
 
-const [holder, winner] = [prover(1), prover(2)]
+const holder = prover(1)
+const winner = prover(2)
 const { statement } = range(0, 3)
 const [first, second, third] = statement.leaves.map((leaf) => new Leaf({ ...leaf, prover: winner }))
 const transition = new Transition({

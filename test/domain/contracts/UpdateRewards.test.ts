@@ -6,7 +6,8 @@ import { ageBonus, splitPot } from "../../../src/domain/contracts/Rewards.ts"
 import { earningsOf, raceTerms, turnTerms, updateCredits, type UpdateFacts } from "../../../src/domain/contracts/UpdateRewards.ts"
 import { prover } from "../builders.ts"
 
-const [self, other] = [prover(1), prover(2)]
+const self = prover(1)
+const other = prover(2)
 const parameters = defaultParameters
 const { bonusRamp, shares, targetLag } = parameters
 const fees = Wei.make(10n ** 15n + 7n)

@@ -161,7 +161,7 @@ describe("RW-6: the age bonus", () => {
 
   it("RW-6: each block's age is that of the first checkpoint at or beyond it", () => {
     const scenario = aged(0n)
-    const [four] = [scenario.head]
+    const four = scenario.head
     const six = scenario.wait(hour).checkpoint(6)
     scenario.checkpoint(8)
     scenario.wait(hour)

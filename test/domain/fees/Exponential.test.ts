@@ -13,7 +13,10 @@ const Exponent = between(0n, 45n << 20n)
 
 /** The algorithm again, with its number of terms and the largest value on the way. */
 const traced = (factor: bigint, numerator: bigint, denominator: bigint) => {
-  let [term, sum, terms, largest] = [factor * denominator, 0n, 0n, factor * denominator]
+  let term = factor * denominator
+  let sum = 0n
+  let terms = 0n
+  let largest = factor * denominator
   while (term > 0n) {
     sum += term
     terms++
@@ -30,7 +33,8 @@ const traced = (factor: bigint, numerator: bigint, denominator: bigint) => {
  */
 const exactBounds = (numerator: bigint, denominator: bigint) => {
   const m = 256n
-  let [sum, term] = [1n, 1n]
+  let sum = 1n
+  let term = 1n
   let scale = 1n
   for (let i = 1n; i <= m; i++) {
     sum = sum * denominator * i
@@ -77,7 +81,8 @@ describe("FM-2: the integer exponential", () => {
     "is monotone in the factor and in the numerator, and takes no more than 250 bits on the way",
     [Factor, Factor, Denominator, Exponent, Exponent],
     ([a, b, denominator, x, y]) => {
-      const [[few, many], [less, more]] = [a < b ? [a, b] : [b, a], x < y ? [x, y] : [y, x]]
+      const [few, many] = a < b ? [a, b] : [b, a]
+      const [less, more] = x < y ? [x, y] : [y, x]
       const at = (factor: bigint, exponent: bigint) => traced(factor, (denominator * exponent) >> 20n, denominator)
       assert.isTrue(at(few, less).result <= at(few, more).result)
       assert.isTrue(at(few, less).result <= at(many, less).result)

@@ -22,7 +22,8 @@ describe("the next header", () => {
   it.prop("FM-2: has the price that follows from the gas and the backlog of every block before it", [
     Schema.Array(Schema.Tuple([Gas, Gas])).check(Schema.isMaxLength(5))
   ], ([blocks]) => {
-    let [parent, excess] = [genesis, 0n]
+    let parent = genesis
+    let excess = 0n
     for (const [used, overdue] of [[0n, 0n] as const, ...blocks]) {
       const proverGasUsed = ProverGas.make(used)
       parent = new Header({ ...parent, proverGasUsed })

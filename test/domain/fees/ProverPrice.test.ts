@@ -120,7 +120,9 @@ describe("FM-2, FM-3: demand, backlog and signal together", () => {
    * block pays grows by up to twice the floor from when it is overdue.
    */
   const run = (cost: bigint, worth: bigint, blocks: number, flags: boolean, bonus = false) => {
-    let [excess, signal, multiplier] = [0n, quietSignal, 1_000_000n]
+    let excess = 0n
+    let signal = quietSignal
+    let multiplier = 1_000_000n
     const unproven: Array<{ readonly price: bigint; readonly at: number; readonly gas: bigint }> = []
     const prices: Array<bigint> = []
     let proven = 0
@@ -149,7 +151,8 @@ describe("FM-2, FM-3: demand, backlog and signal together", () => {
     const cost = 5n * rule.floor
     const alone = run(cost, 100n * rule.floor, 120, false)
     const signalled = run(cost, 100n * rule.floor, 120, true)
-    const [slow, fast] = [firstAt(alone.prices, cost), firstAt(signalled.prices, cost)]
+    const slow = firstAt(alone.prices, cost)
+    const fast = firstAt(signalled.prices, cost)
     assert.strictEqual(slow, 30)
     assert.isTrue(fast > 0 && fast < slow, `${fast} of ${slow}`)
   })

@@ -26,7 +26,8 @@ describe("FM-5: the bound of a quote", () => {
       const header = headerAt(excess, signal)
       const overdue = gas(blocks.reduce((most, block) => block.overdue > most ? block.overdue : most, 0n))
       const options = { rule, blockGas, blocks: blocks.length, highestSignal: later }
-      const [bound, anyBacklog] = [priceBound(header, { ...options, overdue }), priceBound(header, options)]
+      const bound = priceBound(header, { ...options, overdue })
+      const anyBacklog = priceBound(header, options)
       assert.isTrue(header.proverPrice <= bound && bound <= anyBacklog)
       let now = excess
       for (const block of blocks) {
@@ -132,7 +133,8 @@ describe("FM-3, FM-5: how far the signal can come", () => {
     between(1n, 50n)
   ], ([signal, quorums, epoch, start]) => {
     const at: SignalCourse = { ...course, signalEpoch: Number(epoch) }
-    let [now, last] = [signal, Math.floor(Number(start) / at.signalEpoch) - 1]
+    let now = signal
+    let last = Math.floor(Number(start) / at.signalEpoch) - 1
     // The reading before the newest block was at most an interval ago; then a block every six seconds, and a quorum in an epoch at most.
     for (const [block, quorum] of quorums.entries()) {
       const here = Math.floor((Number(start) + block * at.blockTime) / at.signalEpoch)

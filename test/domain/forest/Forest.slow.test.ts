@@ -295,7 +295,10 @@ describe("OC-3: what no proof covers", () => {
 
 describe("the forest's edges", () => {
   it("CP-4: drops the proofs over blocks that were replaced, says which, and takes proofs of the new ones", () => {
-    const [one, two, over, three] = [piece(0, 1), piece(1, 2), piece(0, 3), piece(2, 3)]
+    const one = piece(0, 1)
+    const two = piece(1, 2)
+    const over = piece(0, 3)
+    const three = piece(2, 3)
     const forest = forestOf(3, [one, two, over, three])
     assert.deepStrictEqual(ids(forest.truncate(1)).sort(), ids([two, over, three]).sort())
     assert.deepStrictEqual(ids(forest.heaviest()), ids([one]))

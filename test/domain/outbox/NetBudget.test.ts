@@ -55,7 +55,9 @@ describe("ND-3: a budget of 100, and a transaction of 10", () => {
 describe("ND-3: confirmed earnings", () => {
   it("need two providers for the finalized block, the amount and its time", () => {
     expect([[90], [90, 9_000], [80, 9_000, 90]].map(agreedFinalized)).toEqual([undefined, 90, 90])
-    const [truth, more, later] = [earned(5n, 2), earned(6n, 2), earned(5n, 1)]
+    const truth = earned(5n, 2)
+    const more = earned(6n, 2)
+    const later = earned(5n, 1)
     expect([[truth], [truth, more], [truth, later], [more, truth, truth]].map(agreedEarning)).toEqual([undefined, undefined, undefined, truth])
   })
 

@@ -14,7 +14,8 @@ const deal = (provers, rests, first = 1) => {
 }
 
 const open = (count) => Array(count).fill(undefined)
-const [rig, farm] = [[16, 0], [128, ...Array(8).fill(0)]]
+const rig = [16, 0]
+const farm = [128, ...Array(8).fill(0)]
 const stays = -1
 
 describe("OC-3: who proves a task", () => {

@@ -68,7 +68,9 @@ describe("OC-3: merges that fit together", () => {
   })
 
   it("of two proofs of a range the one with the lower id is merged, whichever came first; what the ledger dropped is forgotten", () => {
-    const [low, high, right] = [piece(0, 1, 1), piece(0, 1, 2), piece(1, 2)]
+    const low = piece(0, 1, 1)
+    const high = piece(0, 1, 2)
+    const right = piece(1, 2)
     for (const order of [[low, high, right], [high, right, low]]) {
       const pieces = piecesOf(4, ...order)
       assert.strictEqual(pieces.within(0)[0]!.parts[0].id, low.id)

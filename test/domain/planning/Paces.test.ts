@@ -2,7 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Paces } from "../../../src/domain/planning/peers/Paces.ts"
 import { prover } from "../builders.ts"
 
-const [alice, bob] = [prover(1), prover(2)]
+const alice = prover(1)
+const bob = prover(2)
 
 describe("OC-3: a prover's pace", () => {
   it.each([["a circuit", () => 10_000], ["a zkVM", (gas) => 2_000 + 80 * gas]])("does not depend on which blocks it had, in %s", (_, timeOf) => {

@@ -6,7 +6,10 @@ import { defaultHintRules } from "../../../src/domain/planning/peers/Hint.ts"
 import { Peers } from "../../../src/domain/planning/peers/Peers.ts"
 import { prover } from "../builders.ts"
 
-const [me, alice, bob, carol] = [prover(1), prover(2), prover(3), prover(4)]
+const me = prover(1)
+const alice = prover(2)
+const bob = prover(3)
+const carol = prover(4)
 const { firstGuess, grace, lifetime, mostCapacity, suspension } = defaultHintRules
 const block = (to: number) => ({ from: BlockNumber.make(to - 1), to: BlockNumber.make(to) })
 
@@ -15,7 +18,8 @@ const usual = firstGuess
 /** What a newcomer may keep others off for. */
 const newcomer = 4 * usual
 /** This block has so many times the prover gas of any other. */
-const [heavy, weight] = [1_000, 30]
+const heavy = 1_000
+const weight = 30
 
 /**
  * Peers and the blocks that are proven.

@@ -21,7 +21,8 @@ describe("OC-3: rendezvous", () => {
       const random = seededRandom("same", seed)
       const members = membersOf(Array.from({ length: 1 + random.integer(12) }, () => 1 + random.integer(4)))
       const shuffled = random.choose(members.length, members.length).map((i) => members[(i + seed) % members.length]!)
-      const [one, other] = [new Rendezvous(members), new Rendezvous(shuffled)]
+      const one = new Rendezvous(members)
+      const other = new Rendezvous(shuffled)
       const numbers = Array.from({ length: 200 }, () => 1 + random.integer(100_000))
       const holders = new Map(numbers.map((number) => [number, one.holder(blockAtom(number))]))
       for (const number of numbers.toReversed()) assert.strictEqual(other.holder(blockAtom(number)), holders.get(number))

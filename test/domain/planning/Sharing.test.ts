@@ -395,7 +395,8 @@ describe("OC-6: led runs", () => {
   })
 
   describe("OC-7: the node's pace", () => {
-    const [hour, bound] = [60 * minute, 2 * minute]
+    const hour = 60 * minute
+    const bound = 2 * minute
 
     /** Bob leads every run, and has proven the first one. With `bobNeeds`, this node has timed one of his proofs. */
     const beside = ({ bobNeeds, ...more } = {}) => {

@@ -7,7 +7,8 @@ import { sharingOf } from "../../../src/domain/planning/sharing/Sharing.ts"
 import { Leaf, Proof, Statement } from "../../../src/domain/Proof.ts"
 import { prover, range, ref, termsAt } from "../builders.ts"
 
-const [me, peer] = [prover(1), prover(2)]
+const me = prover(1)
+const peer = prover(2)
 const lead = { leadTime: 1_440, updateBlocks: 64 }
 
 const proofBy = (maker, number) => {

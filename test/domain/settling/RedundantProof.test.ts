@@ -6,7 +6,8 @@ import { Transition, transitionClaim } from "../../../src/domain/contracts/Trans
 import { explainTurn, isOver, mostOf, piecesOf, type TurnActivity } from "../../../src/domain/settling/RedundantProof.ts"
 import { prover, range, ref } from "../builders.ts"
 
-const [me, winner] = [prover(1), prover(2)]
+const me = prover(1)
+const winner = prover(2)
 const number = BlockNumber.make
 const blocks = { first: number(1), last: number(2) }
 /** Proofs of one block each: tag 0 is this node's, tag 1 the winner's. */

@@ -17,8 +17,10 @@ import type { Turn } from "../../../src/domain/settling/Turn.ts"
 import { checkpoint, prover, range, ref } from "../builders.ts"
 import { nextSettlable } from "../../../src/domain/settling/Patience.ts"
 
-const [me, other] = [prover(1), prover(2)]
-const [hour, deadline] = [3_600, defaults.proofDeadline]
+const me = prover(1)
+const other = prover(2)
+const hour = 3_600
+const deadline = defaults.proofDeadline
 const number = BlockNumber.make
 
 const policy: SettlingPolicy = {

@@ -28,7 +28,8 @@ describe("`carryOverflow`", () => {
   const endsOf = (blocks, carryOverflow, seconds = 10) => {
     const sizes = { blockGas: 100n, blockTime: Duration.seconds(seconds), carryOverflow }
     const ends = []
-    let [parent, open] = [{ timestamp: 0n, proverGasUsed: 0n }, undefined]
+    let parent = { timestamp: 0n, proverGasUsed: 0n }
+    let open = undefined
     for (let next = 0; next < blocks.length;) {
       const [time, gas] = blocks[next].map(BigInt)
       open = offerBlock(sizes, parent, open, { height: next, timestamp: time, gas })
@@ -94,7 +95,8 @@ describe("FM-3: a batch's multiplier", () => {
   it.effect("is L1's of an earlier epoch, for a validator that is on time, late, or started anew", () =>
     Effect.gen(function*() {
       const l1 = { final: 0 }
-      const [onTime, late] = [signalOf(l1), signalOf({ final: 50_000 })]
+      const onTime = signalOf(l1)
+      const late = signalOf({ final: 50_000 })
       let parent = { timestamp: 1_200n, signalMultiplier: 1_000_000n }
       for (let time = 1_200; time < 60_000; time += time % 7 === 0 ? 2_004 : 156) {
         l1.final = time / 12 - 96

@@ -15,7 +15,8 @@ const headerOf = (number) => {
 }
 const bytes = (data) => Buffer.concat([Buffer.of(251, data.length % 256, data.length >> 8), data])
 const section = (...parts) => {
-  const [length, content] = [Buffer.alloc(8), Buffer.concat(parts)]
+  const length = Buffer.alloc(8)
+  const content = Buffer.concat(parts)
   length.writeUInt32LE(content.length)
   return Buffer.concat([length, content, Buffer.alloc(-content.length & 7)])
 }

@@ -35,7 +35,8 @@ const tasksOf = Effect.fnUntraced(function*({ system }: World, prover: Address) 
   while (level.length > 1) {
     const above: Array<Proof> = []
     for (let i = 0; i < level.length; i += 2) {
-      const [left, right] = [level[i]!, level[i + 1]!]
+      const left = level[i]!
+      const right = level[i + 1]!
       const proof = yield* system.merge(left, right, prover, () => Effect.void)
       tasks.push({ job: yield* mergeJob(system, [left, right], [], prover), proof })
       above.push(proof)
@@ -101,7 +102,8 @@ const wrongWith = ({ attempts, id, kind, state }: Job, world: World, faults: Rea
   for (const { host } of ended("failed")) if (!broken.has(host)) return `${host} failed at it, whose disk was not full`
   if (ended("cancelled").length > 0 && taken === 0) return "it was cancelled, and nobody had lost it"
   if (kind !== "block") return undefined
-  const [begun, finished] = [said.begun.get(id) ?? 0, said.finished.get(id) ?? 0]
+  const begun = said.begun.get(id) ?? 0
+  const finished = said.finished.get(id) ?? 0
   if (begun > attempts.length) return `it was begun ${begun} times`
   if (finished === 0) return "no proof of it was made"
   if (attempts.length === 1 && finished !== 1) return `it was proven ${finished} times`

@@ -19,7 +19,8 @@ const { values } = parseArgs({
     json: { type: "boolean", default: false }
   }
 })
-const [rounds, hostCount] = [Number(values.rounds), Number(values.hosts)]
+const rounds = Number(values.rounds)
+const hostCount = Number(values.hosts)
 if (!(rounds >= 1) || !(hostCount >= 2)) {
   console.error("--rounds must be at least 1 and --hosts at least 2")
   process.exit(2)

@@ -11,7 +11,8 @@ import { temporaryFolder } from "../examples/guideShell.ts"
 
 it.live("Kubernetes admits the three pods under the Pod Security level `restricted`", () =>
   Effect.gen(function*() {
-    const [at, cluster] = [yield* temporaryFolder, yield* openNamespace]
+    const at = yield* temporaryFolder
+    const cluster = yield* openNamespace
     const start = (command) => cluster.spawn(command.split(/\s+/), "ignore")
     const kubectl = (words) => cluster.run(`kubectl --kubeconfig ${at}/config --cache-dir ${at}/cache ${words}`)
     yield* cluster.run(`openssl genrsa -out ${at}/key 2048 && echo test,admin,admin,system:masters > ${at}/tokens`)

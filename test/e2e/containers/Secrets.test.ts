@@ -7,7 +7,8 @@ import { join } from "node:path"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { openToGroup, project } from "./kubernetes.ts"
 
-const [user, group] = [10_001, 20_001]
+const user = 10_001
+const group = 20_001
 
 const plain = (owner, mode) => (folder) => {
   const file = join(folder, "key")

@@ -19,7 +19,8 @@ const OWNER = "1000650000:0"
 /** Prepares a start of a program. Its files are in `folder`, and stay there for the next start. */
 export const prepare = (program, folder, { files, join: joinFile, keys, proxy, urls }) => {
   const { command, environment, mem_limit: limit, tmpfs, user, volumes } = servicesWith({ OWNER, ...urls })[program]
-  const [own, tmp] = [join(folder, "own"), join(folder, "tmp")]
+  const own = join(folder, "own")
+  const tmp = join(folder, "tmp")
   if (!existsSync(folder)) {
     for (const path of [own, tmp]) mkdirSync(path, { recursive: true })
     for (const [name, content] of Object.entries({ ...files[program], "join.json": joinFile })) {

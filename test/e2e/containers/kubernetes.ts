@@ -10,7 +10,8 @@ const manifestOf = (program) => loadAll(textOf(`ops/kubernetes/${program}.yaml`)
 
 /** The variables by which every pod learns of a Service. */
 const linksTo = ({ metadata, spec: { ports } }) => {
-  const [prefix, address] = [metadata.name.toUpperCase().replaceAll("-", "_"), "10.96.0.1"]
+  const prefix = metadata.name.toUpperCase().replaceAll("-", "_")
+  const address = "10.96.0.1"
   const ofPorts = ports.flatMap(({ name, port }) => [
     [`SERVICE_PORT_${name.toUpperCase()}`, port],
     [`PORT_${port}_TCP`, `tcp://${address}:${port}`],

@@ -8,7 +8,8 @@ import { text } from "node:stream/consumers"
 import { doorsOf } from "../../support/internet/Doors.ts"
 import { openNamespace } from "../../support/internet/Namespace.ts"
 
-const [host, gatewayAddress] = ["127.0.0.1", "10.244.0.1"]
+const host = "127.0.0.1"
+const gatewayAddress = "10.244.0.1"
 
 /** Passes requests on to the ports in `routes`, by their hosts. Adds each host to `asked`. */
 const makeProxy = (routes, asked) =>
@@ -33,7 +34,8 @@ const makeProxy = (routes, asked) =>
 
 /** Makes a container's namespace, whose only route leads to the gateway. The gateway can ask the container's `port`. */
 const attach = Effect.fnUntraced(function*(gateway, number, port) {
-  const [namespace, address] = [yield* openNamespace, `10.244.1.${number}`]
+  const namespace = yield* openNamespace
+  const address = `10.244.1.${number}`
   yield* gateway.run(`ip link add pod${number} up type veth peer name eth0 netns ${namespace.pid}
     ip address add ${gatewayAddress} peer ${address} dev pod${number}`)
   yield* namespace.run(`ip address add ${address} peer ${gatewayAddress} dev eth0 && ip link set eth0 up`)
@@ -46,11 +48,13 @@ const attach = Effect.fnUntraced(function*(gateway, number, port) {
 })
 
 export const openNetwork = Effect.gen(function*() {
-  const [routes, asked] = [new Map(), new Set()]
+  const routes = new Map()
+  const asked = new Set()
   const server = makeProxy(routes, asked)
   const listening = Effect.promise(() => once(server.listen(0, host), "listening"))
   yield* Effect.acquireRelease(listening, () => Effect.sync(() => server.close()))
-  const [gateway, { port }] = [yield* openNamespace, server.address()]
+  const gateway = yield* openNamespace
+  const { port } = server.address()
   yield* doorsOf(gateway).serve(port)
   let attached = 0
   const proxy = { HTTP_PROXY: `http://${gatewayAddress}:${port}` }

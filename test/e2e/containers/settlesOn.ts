@@ -56,7 +56,8 @@ const expectCommandsInside = Effect.fnUntraced(function*({ args: [, config], exe
 
 export const settlesOn = (platform, mountsIn = imageMounts) =>
   Effect.gen(function*() {
-    const [folder, network] = [yield* temporaryFolder, yield* openNetwork]
+    const folder = yield* temporaryFolder
+    const network = yield* openNetwork
     const [base, rollup] = yield* Effect.all([mountsIn(join(folder, "image")), deployed], { concurrency: 2 })
     network.routes.set("l1.example", rollup.l1Port)
     const start = startAll({ base, folder, network, platform, rollup })

@@ -30,7 +30,8 @@ import { connect } from "./Rpc.ts"
 import { genesis, pairs } from "./Setting.ts"
 import { deployWorlds, testContracts, type World } from "./World.ts"
 
-const [histories, calls] = [Number(process.env["HISTORIES"] ?? 12), 120]
+const histories = Number(process.env["HISTORIES"] ?? 12)
+const calls = 120
 
 const portOf = Effect.fnUntraced(function*(url: string, { addresses }: World, prover: Address) {
   const system = (id: number) => ({ id })
@@ -145,7 +146,8 @@ describe("a view that starts from the contracts' state", () => {
           if ((number - begin) % 2 === 1 && !revertBlocks.includes(number)) continue
           const where = `history ${i}, L1 block ${number}`
           const block = Option.getOrThrow(yield* l1.block(number))
-          const [before, after] = [all.filter(({ at }) => at.block <= number), all.filter(({ at }) => at.block > number)]
+          const before = all.filter(({ at }) => at.block <= number)
+          const after = all.filter(({ at }) => at.block > number)
           // Every second snapshot gets no event at all.
           const hasLogs = number % 4 < 2
           const events = () => Effect.succeed(hasLogs ? before : [])

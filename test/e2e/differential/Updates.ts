@@ -193,7 +193,8 @@ export const drawRedundancy = (draft: Draft): Call<"SubmitRedundant"> | undefine
 /** A revert (CP-4) of two neighbouring checkpoints, mostly those around the tip. */
 export const drawRevert = (draft: Draft): Call<"RevertUnproven"> | undefined => {
   const { at, checkpoints, random } = draft
-  const [fallback, oldest] = [passed(draft).at(-1)!, provable(draft)[0]]
+  const fallback = passed(draft).at(-1)!
+  const oldest = provable(draft)[0]
   const any = pick(random, checkpoints)
   const parent = checkpoints.find(({ id }) => id === any.parent)
   const call = (fallback: Checkpoint, oldest: Checkpoint): Call<"RevertUnproven"> => ({ _tag: "RevertUnproven", sender: caller(random), at, fallback, oldest })

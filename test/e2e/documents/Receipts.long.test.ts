@@ -75,7 +75,8 @@ const measure = Effect.fnUntraced(function*(geth, system, blocks) {
 
   let tip = 0
   const settleRun = Effect.fnUntraced(function*(headers) {
-    const [fromNumber, end] = [tip, tip += blocks]
+    const fromNumber = tip
+    const end = tip += blocks
     const checkpoint = yield* certify(end + headers)
     const payment = yield* vault("fund", [], { value: 10n ** 18n })
     const deposit = yield* vault("fundSettlement", [], { value: 10n ** 18n })

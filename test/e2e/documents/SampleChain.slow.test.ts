@@ -112,7 +112,8 @@ describe.skipIf(!hasGo)("the sample chain", () => {
 
   it("has the headline amounts of the guides", () => {
     const twoDigits = (output, name) => `${Number(etherOf(output, name).toPrecision(2))} ETH`
-    const [day, once] = [twoDigits(printed.configure, "cost a day"), twoDigits(printed.deploy, "cost to deploy")]
+    const day = twoDigits(printed.configure, "cost a day")
+    const once = twoDigits(printed.deploy, "cost to deploy")
     expectPhrases("docs/rollup/costs.md", [`costs ${day} a day`, `costs ${once} once`])
     expectPhrases("docs/rollup/deployment.md", [`costs ${day} a day`, `needs ${once} to deploy`])
     const lead = `For ${minutesOf(printed.deploy, "lead time")} minutes after the checkpoint`

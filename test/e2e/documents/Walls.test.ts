@@ -1,7 +1,7 @@
 /** The linter keeps the parts of `src` in their order. */
 import { assert, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
-import { copyFileSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { cpSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
@@ -12,7 +12,7 @@ const parts = ["cli", "laboratory", "devnet", "prover", "rollup", "proofs", "cha
 const reported = (files: Record<string, string>) => {
   const folder = mkdtempSync(join(tmpdir(), "lignum-walls-"))
   try {
-    copyFileSync(join(packageRoot, ".oxlintrc.json"), join(folder, ".oxlintrc.json"))
+    for (const name of [".oxlintrc.json", "test/support/lintRules.js"]) cpSync(join(packageRoot, name), join(folder, name))
     for (const [name, text] of Object.entries(files)) {
       mkdirSync(dirname(join(folder, name)), { recursive: true })
       writeFileSync(join(folder, name), text)
@@ -74,4 +74,9 @@ it("only the retry helper may retry", () => {
   const using = (call: string) => `import { Effect, Stream } from "effect"\nexport const y = () => [Effect, Stream, ${call}]\n`
   const files = { "src/chains/a.ts": using("Effect.retry"), "src/prover/b.ts": using("Stream.retry"), "src/rollup/c.ts": using("Effect.eventually") }
   assert.deepStrictEqual(reported({ ...files, "src/platform/telemetry/Retry.ts": using("Stream.retry") }), Object.keys(files))
+})
+
+it("the linter wants one declaration for each name", () => {
+  const files = { "src/pair.ts": "export const [a, b] = [1, 2]\n", "src/parts.ts": "export const [a, b] = process.argv\n" }
+  assert.deepStrictEqual(reported(files), ["src/pair.ts"])
 })

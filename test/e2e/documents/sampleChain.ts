@@ -84,7 +84,8 @@ export const followGuides = Effect.gen(function*() {
     const keyFile = ["--key-file", at("a.key")]
     const created = await lignumHere(["validator", "create", ...keyFile, "--url", `http://127.0.0.1:${port}`])
     writeFileSync(at("a.json"), created.stdout)
-    const [config, join] = [["--config", at("rollup.json")], ["--join", at("join.json")]]
+    const config = ["--config", at("rollup.json")]
+    const join = ["--join", at("join.json")]
     const allFigures = ["--log-level", "debug"]
     const printed = {
       quiet: await configure("quiet.json", 1e6, ...allFigures),

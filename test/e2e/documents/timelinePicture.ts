@@ -1,8 +1,11 @@
 /** Draws a timeline as SVG: a bar for each run, the moments that matter, and optionally a value that changes. */
 import { clock } from "./timelines.ts"
 
-const [width, left, right] = [900, 130, 800]
-const [rowHeight, curveHeight] = [26, 90]
+const width = 900
+const left = 130
+const right = 800
+const rowHeight = 26
+const curveHeight = 90
 const colours = { paper: "#f8f5ee", made: "#d9cdb4", waiting: "#957f5c", mark: "#b3401e", curve: "#0072b2" }
 
 const text = (x, y, words, more = "") => `<text x="${x}" y="${y}"${more}>${words}</text>`

@@ -22,7 +22,8 @@ export const play = Effect.fnUntraced(function*(name) {
   const run = new Run(market)
   const { books, chain } = run
   const nameOf = (address) => market.groups.find(({ accounts }) => accounts[0].address === address)?.name
-  const [updates, raises] = [[], []]
+  const updates = []
+  const raises = []
 
   // An update's gas is booked right before its call.
   let gas
@@ -57,7 +58,8 @@ export const play = Effect.fnUntraced(function*(name) {
 
   const size = market.rollup.checkpointInterval
   const runs = chain.checkpoints.map(({ registeredAt }, index) => {
-    const [first, last] = [index * size + 1, (index + 1) * size]
+    const first = index * size + 1
+    const last = (index + 1) * size
     const update = updates.find(({ tip }) => tip >= last)
     return { first, last, begin: market.openedAt(first), checkpoint: Number(registeredAt), update }
   })

@@ -18,7 +18,8 @@ import { guideShell, temporaryFolder } from "../examples/guideShell.ts"
 const live = (test) => () => Effect.gen(test).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 
 const copied = Effect.gen(function*() {
-  const [example, folder] = [join(packageRoot, "examples/ether-bridge"), yield* temporaryFolder]
+  const example = join(packageRoot, "examples/ether-bridge")
+  const folder = yield* temporaryFolder
   const at = (name) => join(folder, name)
   for (const name of readdirSync(example).filter((each) => /\.(ts|json)$/.test(each))) cpSync(join(example, name), at(name))
   symlinkSync(join(packageRoot, "node_modules"), at("node_modules"))
@@ -40,7 +41,8 @@ it.live.skipIf(!hasGo)(
   "a user's transaction with a blob does not stop the sequencer",
   live(function*() {
     const { at, run, said, start } = yield* copied
-    const [geth, user] = [buildGeth(), privateKeyToAccount(generatePrivateKey())]
+    const geth = buildGeth()
+    const user = privateKeyToAccount(generatePrivateKey())
     const usual = JSON.parse(execFileSync(geth, ["--dev", "dumpgenesis"], { encoding: "utf8" }))
     const alloc = { ...usual.alloc, [user.address]: { balance: toHex(parseEther("1")) } }
     const config = { ...usual.config, amsterdamTime: 0, bogotaTime: undefined }

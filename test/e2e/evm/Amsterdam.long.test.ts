@@ -23,7 +23,10 @@ import { assemble, genesisAccounts } from "./transactions.ts"
 const test = (name, body) => it.live.skipIf(!hasGo || !hasRust)(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 
 /** Positions in a header. */
-const [gasLimitAt, gasUsedAt, accessListAt, slotAt] = [9, 10, 21, 22]
+const gasLimitAt = 9
+const gasUsedAt = 10
+const accessListAt = 21
+const slotAt = 22
 
 /** A block's timestamp is its height. */
 const openChain = Effect.fnUntraced(function*({ amsterdamTime = 0, gasLimit = 30_000_000n }) {

@@ -68,7 +68,8 @@ test("four validators sign the same batches of 500 blocks, and the program accep
   console.log(`${charged.length} of ${batches.length - 1} batches have a surcharge. Counting takes ${cost.toFixed(2)} times the CPU of the witnesses`)
 })
 
-const [kzg, modexp] = [precompiles.KZG_POINT_EVALUATION, precompiles.MODEXP]
+const kzg = precompiles.KZG_POINT_EVALUATION
+const modexp = precompiles.MODEXP
 const mostGas = 2n ** 24n
 
 /** Creation code that has a sample's input in its memory, and then does something. */

@@ -12,7 +12,8 @@ export const newAccountGas = stateGas(120n)
 export const unusedAddress = (number) => slice(keccak256(toHex(`unused ${number}`)), 12)
 
 const [idle, writer, expander] = ["0xa0a1", "0xa0a2", "0xa0a3"].map((address) => pad(address, { size: 20 }))
-const [builderDeposits, builderExits] = ["0x0000bff46984e3725691fa540a8c7589300d8282", "0x000064d678505ad48f8ccb093bc65613800e8282"]
+const builderDeposits = "0x0000bff46984e3725691fa540a8c7589300d8282"
+const builderExits = "0x000064d678505ad48f8ccb093bc65613800e8282"
 
 export const amsterdamAccounts = {
   [idle]: { balance: "0x1" },

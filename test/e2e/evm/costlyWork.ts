@@ -23,11 +23,13 @@ export const calling = ({ input, target }, gas = "GAS") => {
 }
 
 const times = (count, words) => Array(count).fill(words)
-const [large, half] = [maxUint256 - 4n, 2n ** 128n + 51n]
+const large = maxUint256 - 4n
+const half = 2n ** 128n + 51n
 const unary = (opcode, ...operands) => loop(times(100, [...times(operands.length, `DUP${operands.length}`), opcode, "POP"]), operands)
 
 const addressOf = (number) => getAddress(toHex(number, { size: 20 }))
-const [firstFull, fullContracts] = [0xf00000, 100]
+const firstFull = 0xf00000
+const fullContracts = 100
 
 const contract = (code) => ({ balance: "0x0", nonce: "0x1", code })
 

@@ -134,7 +134,9 @@ it.live("the stand-in verifier binds leaves and ancestry, and deploys on develop
     const refusal = yield* Effect.promise(() => other.call({ data: code }).then(() => "deployed", String))
     assert.include(refusal, slice(keccak256(toHex("ST3_DevelopmentOnly(uint256)")), 0, 4))
 
-    const [from, blockHash, prover] = [pad("0x01"), pad("0x02"), pad("0x03", { size: 20 })]
+    const from = pad("0x01")
+    const blockHash = pad("0x02")
+    const prover = pad("0x03", { size: 20 })
     const seal = keccak256(encodePacked(["bytes32", "bytes32", "address", "uint96", "uint64"], [from, blockHash, prover, 5n, 6n]))
     const verify = (changes, ancestry = [], headers = []) => {
       const args = [prover, from, [{ blockHash, prover, proverFees: 5n, proverGas: 6n, ...changes }], [], ancestry, concat([seal, ...headers])]

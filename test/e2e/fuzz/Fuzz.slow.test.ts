@@ -76,7 +76,8 @@ describe("fuzzing", () => {
 
   it("a case depends only on its number and the seed", async () => {
     const target = await Effect.runPromise(decoder.open)
-    const [one, other] = [casesOf("careless", 1, target), casesOf("careless", 1, target)]
+    const one = casesOf("careless", 1, target)
+    const other = casesOf("careless", 1, target)
     const numbers = seededRandom("order").choose(50, 1_000)
     const backwards = numbers.toReversed().map((number) => one.bytesOf(number)).toReversed()
     assert.deepStrictEqual(numbers.map((number) => other.bytesOf(number)), backwards)

@@ -173,7 +173,8 @@ const vast = (random: SeededRandom, json: Json, { longest }: Surroundings): Json
 
 const changeMembers = (random: SeededRandom, members: ReadonlyArray<Member>, around: Surroundings): ReadonlyArray<Member> => {
   if (members.length === 0) return [[pick(random, names), anything(random, around)]]
-  const [at, other] = [random.integer(members.length), random.integer(members.length)]
+  const at = random.integer(members.length)
+  const other = random.integer(members.length)
   const [name, value] = members[at]!
   switch (random.integer(6)) {
     case 0:
@@ -292,7 +293,8 @@ export const changeStructure = (random: SeededRandom, json: Json, around: Surrou
 export const changeBytes = (random: SeededRandom, bytes: Uint8Array, other: Uint8Array): Uint8Array => {
   const at = random.integer(bytes.length + 1)
   const length = 1 + random.integer(pick(random, [1, 8, 64, 1_024]))
-  const [before, after] = [bytes.subarray(0, at), bytes.subarray(at)]
+  const before = bytes.subarray(0, at)
+  const after = bytes.subarray(at)
   switch (random.integer(7)) {
     case 0: {
       const flipped = Uint8Array.from(bytes)

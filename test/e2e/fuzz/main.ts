@@ -61,7 +61,8 @@ const tableOf = (rows: ReadonlyArray<ReadonlyArray<string>>): string => {
 }
 
 const values = readArguments()
-const [cases, seed] = [whole("cases", values.cases, 1), whole("seed", values.seed, 0)]
+const cases = whole("cases", values.cases, 1)
+const seed = whole("seed", values.seed, 0)
 for (const name of values.decoder) if (!decoders.some((decoder) => decoder.name === name)) usage(`there is no decoder "${name}"`)
 const chosen = decoders.filter(({ name }) => values.decoder.length === 0 || values.decoder.includes(name))
 

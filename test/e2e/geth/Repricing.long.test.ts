@@ -15,7 +15,8 @@ const outliveRepricing = async (geth, its) => {
   const now = async () => (await geth.client.getBlock()).timestamp
   // The time to install a successor is as long as the delay, and must be enough on a busy machine.
   const delay = 60n
-  const [market, parameters] = [{ highestBaseFee: "100 gwei" }, { successionDelay: `${delay} seconds` }]
+  const market = { highestBaseFee: "100 gwei" }
+  const parameters = { successionDelay: `${delay} seconds` }
   const fields = { ...usual, market, parameters, proofSystems: await writeBlindKeys(its.at("keys")) }
   its.configure(fields)
   assert.include(await ok(deploying), "with groth16, measured on L1")

@@ -75,7 +75,8 @@ const startRollup = Effect.fnUntraced(function*(l1) {
 
 const followGuide = Effect.gen(function*() {
   const { url } = yield* Anvil.start({ port: 0, chainId: 31_337 })
-  const [team, folder] = [yield* startRollup(url), yield* temporaryFolder]
+  const team = yield* startRollup(url)
+  const folder = yield* temporaryFolder
   const sent = ["join.json", "keys", "poseidon2.py", "prove.py"]
   for (const name of sent) cpSync(join(team, name), join(folder, name), { recursive: true })
   yield* enter(folder)

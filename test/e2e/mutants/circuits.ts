@@ -62,7 +62,8 @@ const mutantsOf = (file: string): ReadonlyArray<CircuitMutant> => {
   const code = codeOf(source)
   return [...code.matchAll(/<==|===|Num2Bits\(([^;]+)\);/g)].map((match) => {
     const [found, width] = match
-    const [start, end] = [Math.max(...[";", "{", "}"].map((mark) => code.lastIndexOf(mark, match.index))) + 1, code.indexOf(";", match.index) + 1]
+    const start = Math.max(...[";", "{", "}"].map((mark) => code.lastIndexOf(mark, match.index))) + 1
+    const end = code.indexOf(";", match.index) + 1
     const statement = code.slice(start, end).trim().replaceAll(/\s+/g, " ")
     const replace = (from: number, to: number, text: string) => source.slice(0, from) + text + source.slice(to)
     const [what, mutated] = found === "<=="

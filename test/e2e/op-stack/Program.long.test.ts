@@ -121,7 +121,8 @@ test(`agrees with op-geth on 500 random blocks with all limits, one by one and i
   for (const [name, count] of Object.entries(seen)) assert.isAbove(count, 0, name)
   assert.isAbove(seen.validAtLimits, seen.invalidAtLimits)
 
-  const [{ bpo1Time }, [{ number: height }]] = [chain.files.l1, blocks.filter(({ origin }) => origin.timestamp > chain.files.l1.bpo1Time)]
+  const { bpo1Time } = chain.files.l1
+  const [{ number: height }] = blocks.filter(({ origin }) => origin.timestamp > chain.files.l1.bpo1Time)
   const later = { ...chain.files, l1: { ...chain.files.l1, bpo1Time: 2 * bpo1Time } }
   const { answer } = yield* judge.prove(later, source, Number(height), yield* witnessOf(source, Number(height), Number(height)))
   assert.notStrictEqual(answer.hash, blocks[Number(height) - 2].hash, "L1's fork has changed the first transaction")
@@ -225,7 +226,8 @@ test("refuses each false input for its own reason", function*() {
   })
   assert.strictEqual(invented.inbox, keccak256(withField(honest.blocks[0].l1[0], 15, "0x01")))
 
-  const [genesis, first] = [yield* source.block(0), yield* headerAt(chain.l2, 0)]
+  const genesis = yield* source.block(0)
+  const first = yield* headerAt(chain.l2, 0)
   const fromGenesis = yield* answerTo((all) => Object.assign(all, { parent: first, transactions: [] }), genesis)
   assert.include(fromGenesis.invalid, "must start after the genesis")
 

@@ -29,7 +29,8 @@ test("states the chain's head beside its final block", function*() {
 })
 
 test("has the witness of a block that reads 11,000 full contracts, which differ only at their ends", function*() {
-  const [count, size] = [11_000, 24_576]
+  const count = 11_000
+  const size = 24_576
   assert.isAbove(2 * count * size, constants.MAX_STRING_LENGTH)
   const start = `0x${"00".repeat(size - 2)}`
   const code = (number) => start + toHex(number, { size: 2 }).slice(2)

@@ -9,7 +9,8 @@ import { down } from "../../../src/rollup/sources/Source.ts"
 
 const fields = { parentHash: pad("0x"), number: "0x1" }
 const header = encodeFields(fields)
-const [code, node] = ["0x6001", "0xc180"]
+const code = "0x6001"
+const node = "0xc180"
 const codeKey = concat(["0x63", keccak256(code)])
 const deposit = concat(["0x7e", toRlp([pad("0x", { size: 132 })])])
 const signed = "0x02c0"

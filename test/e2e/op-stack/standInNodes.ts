@@ -23,7 +23,8 @@ export const startStandInNodes = Effect.fnUntraced(function*({ codes = () => [],
   const l1 = l1Headers(posted + 1)
   const askedHeaders = []
   const record = (number, height) => ({ l1Block: { number, hash: l1[number].hash }, safeHead: { number: height, hash: pad(toHex(height)) } })
-  const [first, last] = [record(0, 0), record(posted, 6 * posted)]
+  const first = record(0, 0)
+  const last = record(posted, 6 * posted)
   const l1Info = (height) => concat(["0x7e", toRlp([concat([pad("0x", { size: 100 }), l1[Math.floor(height / 6)].hash])])])
   const methods = {
     optimism_rollupConfig: () => ({ genesis: { l1: first.l1Block, l2: first.safeHead } }),

@@ -32,7 +32,9 @@ export const querySqlite = (file, query) => {
 /** Restores a devnet's folder without its L1, in the place of whatever is there. Returns the paths in it. */
 export const restoreDevnet = (format, devnet, options) => {
   const data = join(devnet, "prover-1")
-  const [config, store, ledger] = [join(data, "node.json"), join(data, "node.db"), join(devnet, "ledger.db")]
+  const config = join(data, "node.json")
+  const store = join(data, "node.db")
+  const ledger = join(devnet, "ledger.db")
   rmSync(devnet, { recursive: true, force: true })
   mkdirSync(data, { recursive: true })
   copyFileSync(storedFile(format, "addresses.json"), join(devnet, "addresses.json"))

@@ -13,7 +13,8 @@ export const expectSharing = Effect.fnUntraced(function*(checkout: string) {
   const rig = yield* startRig({ prover: devnetKeysDirectory, rollup })
   // On a busy machine, the usual patience ends before the last proof, and a node sends a smaller update.
   const config = { settling: { profitableOnly: false, patience: "15 minutes" } }
-  const [startOld, startNew] = [yield* rig.prepareNode({ config, checkout }), yield* rig.prepareNode({ config })]
+  const startOld = yield* rig.prepareNode({ config, checkout })
+  const startNew = yield* rig.prepareNode({ config })
   const old = yield* startOld
   // Up to 0.7.0, a node blames a peer for the hint of a prover whose registration it has not read yet.
   yield* rig.until("the old node knows both provers", Effect.map(old.state, ({ peers }) => peers?.registered.length === 2))

@@ -14,7 +14,8 @@ const raffleAbi = parseAbi(["function enter(address player) payable"])
 
 /** A transfer to a new account, and a call of the example's raffle, which is the first contract. */
 export const traffic = (number) => {
-  const [player, value] = [slice(keccak256(toHex(number)), 12), parseEther("1")]
+  const player = slice(keccak256(toHex(number)), 12)
+  const value = parseEther("1")
   const data = encodeFunctionData({ abi: raffleAbi, args: [player] })
   return [{ to: player, value }, { to: getContractAddress({ from: account.address, nonce: 0n }), value, data }]
 }

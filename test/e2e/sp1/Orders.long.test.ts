@@ -99,7 +99,8 @@ describe.skipIf(!canBuildSp1())("orders", { timeout: 3_600_000 }, () => {
 
         const purchases = stage.events("purchase")
         expect(new Set(purchases.map(({ values }) => values)).size).toBe(witnesses.length - left.length)
-        const [count, gas] = [purchases.length, purchases.reduce((sum, each) => sum + each.gas, 0)]
+        const count = purchases.length
+        const gas = purchases.reduce((sum, each) => sum + each.gas, 0)
         const charged = kind === "network" ? purchases.reduce((sum, { cost }) => sum + Number(cost), 0) : 1e8 * gas
         // Two orders never reached the cluster, which cannot show that. They count as spent.
         const lost = kind === "cluster" ? 2 : 0

@@ -27,7 +27,8 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
       yield* rig.addBlocks(50)
       yield* rig.settled(50, "30 minutes")
 
-      const [purchases, credits] = [stage.events("purchase"), yield* rig.credits]
+      const purchases = stage.events("purchase")
+      const credits = yield* rig.credits
       expectOnceEach(purchases)
       expect(purchases.filter(({ expected, values }) => expected !== values)).toEqual([])
       expect(stage.events("unexecutable")).toEqual([])

@@ -37,7 +37,9 @@ describe.each(runs)("the real run of $name", ({ name, recordedCodeHash }) => {
   const recorded = JSON.parse(readFileSync(join(import.meta.dirname, "..", name, "update.json"), "utf8"))
   const headers = recorded.headers.map((header) => Schema.decodeUnknownSync(Schema.toCodecJson(Header))(header))
   const [genesis, ...batches] = headers
-  const [provers, mergers, submitter] = [recorded.provers.map(toAddress), recorded.mergers.map(toAddress), toAddress(recorded.submitter)]
+  const provers = recorded.provers.map(toAddress)
+  const mergers = recorded.mergers.map(toAddress)
+  const submitter = toAddress(recorded.submitter)
   const leaves = batches.map((header, i) => blockStatement(headers[i], header, provers[i]).leaves[0])
 
   const verifierOf = Effect.fnUntraced(function*(changes) {

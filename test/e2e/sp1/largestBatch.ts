@@ -29,7 +29,8 @@ const callsInTransaction = 1_000
 const createdInTransaction = 40
 
 const addressOf = (number) => toHex(number, { size: 20 })
-const [template, factory] = [addressOf(0x7e00), addressOf(0xfac0)]
+const template = addressOf(0x7e00)
+const factory = addressOf(0xfac0)
 const callerOf = (index) => addressOf(0xca0000 + index)
 const contract = (code) => ({ balance: "0x0", nonce: "0x1", code })
 

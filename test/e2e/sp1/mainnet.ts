@@ -40,7 +40,8 @@ const surchargeBar = async ({ gasUsed, number }, { ancestors, block, codes, node
 /** The header has mainnet's own state root, so the program accepts the block only if it reaches that root. */
 const blockBars = async (files, path, programs) => {
   const file = readFileSync(path)
-  const [recorded, { ancestors, block, codes, nodes }] = [readBlock(path, file), partsOf(file)]
+  const recorded = readBlock(path, file)
+  const { ancestors, block, codes, nodes } = partsOf(file)
   const parent = genesis(recorded.parent.stateRoot, recorded.parent.hash)
   const header = childOf(parent, { gas: recorded.gasUsed, stateRoot: recorded.stateRoot, transactionsRoot: recorded.hash })
   const executeWith = (program) => {

@@ -20,7 +20,8 @@ export const opStackChain = (length) => {
   let parent = genesis()
   return Array.from({ length }, (_, i) => {
     const gas = 21_000 + i
-    const [l2, l1] = [headerAfter(parent.transactionsRoot, gas), headerAfter(parent.inbox, 1_000)]
+    const l2 = headerAfter(parent.transactionsRoot, gas)
+    const l1 = headerAfter(parent.inbox, 1_000)
     const header = { ...childOf(parent, { gas, stateRoot: keccak256(toHex(i)), transactionsRoot: keccak256(l2) }), inbox: keccak256(l1) }
     const [before, after] = [parent, header].map(outputOf)
     const outputs = concat([...[header.inbox, keccak256(before), keccak256(after)].map(withLength), u64(i + 1), withLength(configuration)])

@@ -7,7 +7,8 @@ import { concat, hexToBytes, maxUint256, pad, sha256, slice, toHex } from "viem"
 
 const words = (...numbers) => concat(numbers.map((number) => toHex(BigInt(number), { size: 32 })))
 const bytes = (length, byte = "a7") => `0x${byte.repeat(length)}`
-const [message, secret] = [sha256("0x01"), hexToBytes(sha256("0x02"))]
+const message = sha256("0x01")
+const secret = hexToBytes(sha256("0x02"))
 
 const recovery = () => {
   const { n, p } = secp256k1.Point.CURVE()
@@ -49,7 +50,8 @@ const p256Calls = () => {
 const bnG1 = (times) => words(...Object.values(bn254.G1.Point.BASE.multiply(times).toAffine()))
 const bnG2 = (times) => words(...Object.values(bn254.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c1, c0]))
 
-const [bnModulus, bnOrder] = [bn254.fields.Fp.ORDER, bn254.fields.Fr.ORDER]
+const bnModulus = bn254.fields.Fp.ORDER
+const bnOrder = bn254.fields.Fr.ORDER
 
 /** A point of the twisted curve that is outside of the subgroup. */
 const bnOutsider = () => {
@@ -61,7 +63,8 @@ const bnOutsider = () => {
 /** Off the curve, and on it with a coordinate that is not reduced. */
 const bnInvalid = [words(1, 3), words(0, 1), words(bnModulus + 1n, 2), words(1, bnModulus + 2n), words(bnModulus, 0)]
 
-const [modulus, order] = [bls.fields.Fp.ORDER, bls.fields.Fr.ORDER]
+const modulus = bls.fields.Fp.ORDER
+const order = bls.fields.Fr.ORDER
 const fields = (...numbers) => concat(numbers.map((number) => toHex(BigInt(number), { size: 64 })))
 const g1 = (times) => fields(...Object.values(bls.G1.Point.BASE.multiply(times).toAffine()))
 const g2 = (times) => fields(...Object.values(bls.G2.Point.BASE.multiply(times).toAffine()).flatMap(({ c0, c1 }) => [c0, c1]))
@@ -81,7 +84,8 @@ const curveCalls = (point, infinity) => ({
   ],
   sum: [[true, concat([point(2n), words(maxUint256), infinity, words(7), point(5n), words(0)])], [true, concat([point(3n), words(order)])], [false, "0x"]]
 })
-const [inG1, inG2] = [curveCalls(g1, fields(0, 0)), curveCalls(g2, fields(0, 0, 0, 0))]
+const inG1 = curveCalls(g1, fields(0, 0))
+const inG2 = curveCalls(g2, fields(0, 0, 0, 0))
 
 const callsByAddress = {
   0x01: recovery(),

@@ -16,8 +16,10 @@ import { refusalBars } from "./refusals.ts"
 import { compile, evmExample, runEffect, withRollup } from "./Rollup.ts"
 import { build, count, makeKeys, say } from "./tools.ts"
 
-const [circuit, kept] = [join(build, "circuit"), join(build, "run-amsterdam")]
-const [proofs, nodeTimes] = [join(kept, "proofs"), join(kept, "nodes")]
+const circuit = join(build, "circuit")
+const kept = join(build, "run-amsterdam")
+const proofs = join(kept, "proofs")
+const nodeTimes = join(kept, "nodes")
 
 /** Each block of geth is a batch. Turns and lateness are as long as provers with two cores need. */
 const rollupChanges = {

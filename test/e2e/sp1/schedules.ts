@@ -40,7 +40,8 @@ export const publishedSchedule = (file) => JSON.parse(readFileSync(join(packageR
 
 /** Writes the measured schedule into the build folder. The bars are for the published one. */
 export const scheduleBars = (file, loads) => {
-  const [measured, published] = [scheduleOf(loads), publishedSchedule(file)]
+  const measured = scheduleOf(loads)
+  const published = publishedSchedule(file)
   const path = join(build, "schedules", file)
   mkdirSync(dirname(path), { recursive: true })
   writeFileSync(path, `${JSON.stringify(measured, null, 2)}\n`)

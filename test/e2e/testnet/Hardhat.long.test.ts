@@ -42,7 +42,8 @@ it.live("a batch settles, and `doctor` passes", () =>
       const env = { CI: "true", HARDHAT_DISABLE_TELEMETRY: "true" }
       const chains = readerIn({ folder: join(folder, "chains"), programs, env, amend: (command) => command })
       yield* chains.run(install)
-      const [l1, l2] = [yield* startHardhat(chains, sepolia.id, l1Port), yield* startHardhat(chains, 77_007, l2Port)]
+      const l1 = yield* startHardhat(chains, sepolia.id, l1Port)
+      const l2 = yield* startHardhat(chains, 77_007, l2Port)
       const [from, to] = yield* Effect.promise(() => l2.rpc("eth_accounts"))
       const transfer = Effect.promise(() => l2.rpc("eth_sendTransaction", { from, to, value: "0x1" }))
       const running = [l1.running, l2.running, yield* Effect.forkScoped(Effect.forever(Effect.delay(transfer, "2 seconds")))]

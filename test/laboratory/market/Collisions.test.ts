@@ -30,7 +30,10 @@ const lostRaces = async (old, provers = undefined) => {
 }
 
 it("ST-5: honest provers that catch up lose no race, and each upgraded one saves the fleet some", async () => {
-  const [none, one, two, all] = [await lostRaces(0), await lostRaces(1), await lostRaces(2), await lostRaces(3)]
+  const none = await lostRaces(0)
+  const one = await lostRaces(1)
+  const two = await lostRaces(2)
+  const all = await lostRaces(3)
   expect(none).toBe(0)
   expect(one).toBeLessThan(two)
   expect(two).toBeLessThan(all)

@@ -34,7 +34,8 @@ it.each([
   ["without a settlement fund", settingOf(0.1, { duration: "20 minutes" })],
   ["with one", settingOf(10, { duration: "45 minutes" }, { market: { highestBaseFee: "100 gwei" } })]
 ])("both engines agree within 5 %% %s", async (_, setting) => {
-  const [pure, nodes] = [figuresOf(await outcomeOf(setting)), figuresOf(await outcomeOf(setting, nodeEngine))]
+  const pure = figuresOf(await outcomeOf(setting))
+  const nodes = figuresOf(await outcomeOf(setting, nodeEngine))
   const agrees = (name) => pure[name] === nodes[name] || Math.abs(Number(pure[name]) / Number(nodes[name]) - 1) <= 0.05
   const differing = Object.keys(pure).filter((name) => !agrees(name))
   expect(differing.map((name) => `${name}: ${pure[name]} and ${nodes[name]}`)).toEqual([])
@@ -53,7 +54,8 @@ it.each([
   ["a race after a spike", () => afterSpike(1)],
   ["a race beside an outbidder", () => besideOutbidder("3 hours")]
 ])("both engines lose the same races, and agree on latency and profit, in %s", async (_, market) => {
-  const [pure, nodes] = [await Effect.runPromise(pureEngine(market())), await Effect.runPromise(nodeEngine(market()))]
+  const pure = await Effect.runPromise(pureEngine(market()))
+  const nodes = await Effect.runPromise(nodeEngine(market()))
   const profitOf = ({ provers }) => provers.reduce((sum, { profitPerDay }) => sum + Number(profitPerDay), 0)
   expect(nodes.lostRaces).toBe(pure.lostRaces)
   expect(Math.abs(nodes.medianWait / pure.medianWait - 1)).toBeLessThan(0.15)

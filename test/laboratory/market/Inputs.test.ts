@@ -16,7 +16,8 @@ const fileWith = (lines: ReadonlyArray<string>): string => {
   return file
 }
 
-const [start, gwei] = [Date.UTC(2024, 2, 1) / 1_000, 10n ** 9n]
+const start = Date.UTC(2024, 2, 1) / 1_000
+const gwei = 10n ** 9n
 
 const hourly = (hours: number, rowsAt: (time: number, hour: number) => string | Array<string>): Array<string> => {
   return Array.from({ length: hours }, (_, hour) => rowsAt(start + 3_600 * hour, hour)).flat()

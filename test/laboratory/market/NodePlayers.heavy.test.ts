@@ -25,7 +25,8 @@ it("a node that gives no proofs earns less than those that share", async () => {
 it("ST-12: leaders of merged proofs earn the same in both engines", async () => {
   const terms = { blockTime: "30 seconds", settling: { blocksPerUpdate: 8, maxBlocks: 16 }, market: { highestBaseFee: "100 gwei", ledRuns: true } }
   const setting = settingOf(10, { duration: "10 minutes", provers: [{ count: 2 }] }, terms, builtInSystems.ultrahonk)
-  const [pure, nodes] = [await outcomeOf(setting), await outcomeOf(setting, nodeEngine)]
+  const pure = await outcomeOf(setting)
+  const nodes = await outcomeOf(setting, nodeEngine)
   expect([nodes.updates, nodes.provers[0].earned]).toEqual([2, pure.provers[0].earned])
 }, 600_000)
 
@@ -35,7 +36,8 @@ it("ST-12: whole nodes book as the pure engine's do, beside a dead prover and a 
   const visitor = { player: "visits", startsAt: "1 minute", stopsAt: "19 minutes" }
   const provers = [{}, { name: "dead", stopsAt: "1 second" }, visitor]
   const setting = settingOf(10, { duration: "27 minutes", provers }, terms, builtInSystems.ultrahonk)
-  const [pure, nodes] = [await outcomeOf(setting), await outcomeOf(setting, nodeEngine)]
+  const pure = await outcomeOf(setting)
+  const nodes = await outcomeOf(setting, nodeEngine)
   expect([nodes.updates, nodes.bookings, nodes.missedRuns]).toEqual([pure.updates, 3, pure.missedRuns])
   expect(nodes.provers[1].gas, "one booking").toBe(pure.provers[1].gas)
   expect(nodes.provers[2].earned).toBeGreaterThan(0n)

@@ -11,7 +11,8 @@ it("the report shows its charts on a phone, without any request", async ({ skip 
   skip(chromiumProgram() === undefined, chromiumMissing)
   const browser = await startChromium()
   onTestFinished(() => browser.close())
-  const [page, faults] = [await browser.newPage({ viewport: { width: 390, height: 800 } }), []]
+  const page = await browser.newPage({ viewport: { width: 390, height: 800 } })
+  const faults = []
   page.on("pageerror", (error) => faults.push(error.message)).on("request", (request) => faults.push(request.url()))
 
   const cases = [{ name: "1 gwei", setting: settingOf(1, { duration: "30 minutes" }) }]

@@ -16,10 +16,8 @@ describe("the open race", () => {
 
   it("standing back ends nearly all of the loss beside a lone racer", async () => {
     const settling = { redundancy: false }
-    const [back, on] = [
-      await beside(racer, { honest: { settling } }),
-      await beside(racer, { honest: { settling, standsBack: false } })
-    ]
+    const back = await beside(racer, { honest: { settling } })
+    const on = await beside(racer, { honest: { settling, standsBack: false } })
     expect(on.others).toBeLessThan(-90)
     expect(back.others).toBeGreaterThan(on.others / 10)
   })
@@ -33,7 +31,8 @@ describe("the open race", () => {
 
   it("no prover stands back for bad luck beside one without gossip", async () => {
     const player = { player: "no-gossip" }
-    const [back, on] = [await beside(player), await beside(player, { honest: { standsBack: false } })]
+    const back = await beside(player)
+    const on = await beside(player, { honest: { standsBack: false } })
     expect(back.provers).toEqual(on.provers)
   })
 
@@ -79,7 +78,8 @@ describe("ST-12: led runs", () => {
   const led = { ledRuns: true, duration: "6 hours" }
 
   it.each(["lone-racer", "withholds", "changes-accounts", "snipes"])("%s gains under 10 percent, and harms little", async (player) => {
-    const [honest, { others, own }] = [await beside({}, led), await beside({ player }, led)]
+    const honest = await beside({}, led)
+    const { others, own } = await beside({ player }, led)
     expect(own).toBeLessThan(1.1 * honest.own)
     expect(others).toBeGreaterThan(0.95 * honest.others)
   })

@@ -10,7 +10,8 @@ import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { runNodes } from "../../../src/laboratory/market/NodeEngine.ts"
 
 /** The operator leads the second run of four batches, and is its own deputy. */
-const [heldFrom, heldTo] = [4, 8]
+const heldFrom = 4
+const heldTo = 8
 
 /**
  * The operator settles three batches one by one. Twice it comes just before the rival's update, so that the rival
@@ -23,7 +24,8 @@ const teaching = (rival) => {
     ...model,
     proveForL1: (proof, ...rest) => {
       const { number } = (proof.statement ?? proof.proof.statement).from
-      const [move, proving] = [moves[number - heldFrom], model.proveForL1(proof, ...rest)]
+      const move = moves[number - heldFrom]
+      const proving = model.proveForL1(proof, ...rest)
       if (account === rival) {
         if (move === undefined) return proving
         return move.outbids ? Effect.tap(proving, Effect.andThen(move.isDue.open, Effect.sleep("1 second"))) : Effect.andThen(move.isDue.open, proving)

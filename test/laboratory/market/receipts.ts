@@ -22,7 +22,8 @@ import { groth16Verifier, ultraHonkVerifier } from "../../../src/rollup/creation
 
 const accounts = [0, 1, 2].map((index) => operatorAccount(index).account)
 const provers = accounts.map(({ address }) => toAddress(address))
-const [proverFees, proverGas] = [225n * 10n ** 12n, 22_500_000n]
+const proverFees = 225n * 10n ** 12n
+const proverGas = 22_500_000n
 
 const hashOf = (number: number) => toHex32(BigInt(keccak256(toHex(number))) >> 4n)
 const refOf = (number: number) => new BlockRef({ number, hash: hashOf(number) })
@@ -69,7 +70,8 @@ export const realRollup = Effect.fnUntraced(function*({ rollup: { parameters }, 
   const chain = [genesisCheckpoint(refOf(0), hashOf(0))]
   let tip = 0
   return Effect.fnUntraced(function*(blocks: number, interval: number, { fees, payees } = {}) {
-    const [from, end] = [tip, tip += blocks]
+    const from = tip
+    const end = tip += blocks
     const paid = { payment: yield* pay("fund", fees), deposit: parameters.market && (yield* pay("fundSettlement")) }
     let checkpoint: number | undefined
     while (chain.at(-1).number < end) {

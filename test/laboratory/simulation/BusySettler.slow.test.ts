@@ -10,7 +10,8 @@ import { virtual } from "./virtual.ts"
 import { activityOf, deedsOf, until } from "./world.ts"
 
 const account = simulatedAccount(1)
-const [slot, replaceAfter] = [12, 36]
+const slot = 12
+const replaceAfter = 36
 
 const world = layer({ seed: "slow", provers: [account], ledger: { blockTime: "2 minutes", checkpointInterval: 1, length: 12 } })
 
@@ -25,7 +26,8 @@ const assembles = (node) => Effect.map(activityOf(node), ({ _tag }) => _tag === 
 
 /** Whether the node has sent so many variants of a transaction of this kind. */
 const hasSent = Effect.fnUntraced(function*(node, kind, count = 1) {
-  const [stored, sent] = [yield* node.store.allOutgoing, yield* Ref.get(node.line.sent)]
+  const stored = yield* node.store.allOutgoing
+  const sent = yield* Ref.get(node.line.sent)
   return stored.some((each) => each.kind === kind && each.variants.filter(({ hash }) => sent.includes(hash)).length >= count)
 })
 

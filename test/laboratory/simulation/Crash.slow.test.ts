@@ -71,7 +71,8 @@ describe("ND-3: a node that loses its power", () => {
         const updates = yield* said("StateUpdated")
         for (const id of kept) assert.strictEqual(updates[0]!.at.transaction, id)
         // Those that L1 cannot take back any more are audited, and one row is left of each.
-        const [audited, others] = [yield* node.store.earnings(10), yield* node.store.allOutgoing]
+        const audited = yield* node.store.earnings(10)
+        const others = yield* node.store.allOutgoing
         assert.isTrue(audited.every(({ earned }) => earned! > 0n) && others.every(({ state }) => state === "confirmed"))
         assert.strictEqual(audited.length + others.length, 2)
         assert.isAbove(Number((yield* creditsOf(alice)).submission), 0)

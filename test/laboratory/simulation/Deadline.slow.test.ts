@@ -15,7 +15,8 @@ const { proofDeadline, turnLength } = parameters
 const deadline = Duration.seconds(proofDeadline)
 const past = (more: Duration.Input) => Duration.sum(deadline, Duration.fromInputUnsafe(more))
 const before = (less: Duration.Input) => Duration.subtract(deadline, Duration.fromInputUnsafe(less))
-const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
+const alice = simulatedAccount(1)
+const bob = simulatedAccount(2)
 /** Consensus finds that neither can be proven, and replaces them after a revert. */
 const twoBlocks = { parameters, ledger: { length: 2, isProvable: () => false } }
 

@@ -10,7 +10,9 @@ import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { assertSound, hour, minute, said, until, worldOf } from "./world.ts"
 
-const [alice, thief, successor] = [simulatedAccount(1), simulatedAccount(2), simulatedAccount(3)]
+const alice = simulatedAccount(1)
+const thief = simulatedAccount(2)
+const successor = simulatedAccount(3)
 
 virtual("ST-11: a node goes on from the checkpoint at which a successor resumes", () =>
   Effect.gen(function*() {
@@ -18,7 +20,8 @@ virtual("ST-11: a node goes on from the checkpoint at which a successor resumes"
     const operator = yield* makeOperator({ name: "alice", account: alice, settling: { blocksPerUpdate: 2 } })
     yield* until("a checkpoint", Effect.map(said("CheckpointRegistered"), (all) => all.length > 1))
     const { checkpoint } = (yield* said("CheckpointRegistered"))[1]!
-    const [toHash, toNumber] = [BlockHash.make(toHex32(0xbadn)), BlockNumber.make(1)]
+    const toHash = BlockHash.make(toHex32(0xbadn))
+    const toNumber = BlockNumber.make(1)
     yield* chain.amend((state) => {
       const forged = { toHash, toNumber, system: 1, submitter: thief, checkpointId: checkpoint.id, baseFee: 0n }
       return {

@@ -79,7 +79,8 @@ for (const answer of ["an error", "an empty list"] as const) {
 
     virtual("a new prover settles checkpoints that are older than the logs, and their bonuses pass its audit", () =>
       Effect.gen(function*() {
-        const [first, second] = [yield* operator(1), yield* operator(2)]
+        const first = yield* operator(1)
+        const second = yield* operator(2)
         yield* Effect.all([first.start, settlesAgain, first.stop, pass(3 * hour), age])
         const codes = yield* watch(second)
         yield* Effect.all([second.start, settlesAgain, pass(30)])
@@ -91,7 +92,8 @@ for (const answer of ["an error", "an empty list"] as const) {
 
     virtual("a prover that was stopped for longer goes on, and keeps its totals", () =>
       Effect.gen(function*() {
-        const [node, rival] = [yield* operator(1), yield* operator(2)]
+        const node = yield* operator(1)
+        const rival = yield* operator(2)
         const codes = yield* watch(node)
         yield* Effect.all([node.start, settlesAgain, age, node.stop])
         yield* Effect.all([rival.start, settlesAgain, rival.stop, age])
@@ -114,7 +116,8 @@ for (const answer of ["an error", "an empty list"] as const) {
                   isAway && [operation, "everything"].includes(refused) ? new L1Unavailable({ operation, reason: "the quota is used up" }) : request
                 )
             )
-          const [node, rival] = [yield* makeOperator({ name: "alice", account: simulatedAccount(1), provider }), yield* operator(2)]
+          const node = yield* makeOperator({ name: "alice", account: simulatedAccount(1), provider })
+          const rival = yield* operator(2)
           const codes = yield* watch(node)
           yield* Effect.all([node.start, settlesAgain, pass(30)])
           isAway = true

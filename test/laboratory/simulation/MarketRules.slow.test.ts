@@ -18,7 +18,8 @@ import { makeOperator, operatorPorts, simulatedAccount } from "../../../src/labo
 import { pass, virtual } from "./virtual.ts"
 import { activityOf, assertSound, auditOf, creditsOf, deedsOf, history, minute, said, until, worldOf } from "./world.ts"
 
-const [gwei, ether] = [10n ** 9n, 10n ** 18n]
+const gwei = 10n ** 9n
+const ether = 10n ** 18n
 const accounts = [1, 2, 3, 4, 5].map(simulatedAccount)
 
 const market = {
@@ -331,7 +332,8 @@ describe("a rollup with all market rules", () => {
       yield* settles(before + 3)
       yield* pass(30)
 
-      const [raises, updates] = [yield* said("MultiplierRaised"), yield* said("StateUpdated")]
+      const raises = yield* said("MultiplierRaised")
+      const updates = yield* said("StateUpdated")
       assert.deepStrictEqual(raises.map(({ multiplier }) => multiplier), [1_250_000n, 1_562_500n])
       assert.isAtLeast(raises[0].time - updates[before - 1].time, market.signalIdle)
       // The second block after the raise has the new price, and a node looks every ten seconds.

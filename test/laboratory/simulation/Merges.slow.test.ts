@@ -212,13 +212,15 @@ describe("merged proofs", () => {
 })
 
 describe("proofs that take as long as a zkVM's", () => {
-  const [blockTime, mergeTime] = [Duration.minutes(62), Duration.minutes(5)]
+  const blockTime = Duration.minutes(62)
+  const mergeTime = Duration.minutes(5)
   const usualTimes = { block: Duration.toMillis(blockTime), merge: Duration.toMillis(mergeTime), submission: Duration.toMillis(mergeTime) }
 
   /** Two nodes with default settings settle two blocks. The second block comes when one node has been idle for ten minutes. */
   const settle = (proofs) =>
     Effect.gen(function*() {
-      const [alarms, proofsForL1] = [new Set(), new Set()]
+      const alarms = new Set()
+      const proofsForL1 = new Set()
       const options = { proofs: { blockTime: () => blockTime, mergeTime, capacity: 1, ...proofs }, settling: { blocksPerUpdate: 2 }, tick: "20 seconds" }
       const operators = yield* Effect.forEach(accounts, (_, i) => start(i, options, makeUsualOperator))
       for (const { account, alarms: { changes }, roles } of operators) {

@@ -15,7 +15,9 @@ import { pass, virtual } from "./virtual.ts"
 import { activityOf, assertSound, creditsOf, hour, minute, said, until, worldOf } from "./world.ts"
 
 const { bond, fallbackBounty, idleFallback, turnLength } = defaultParameters
-const [alice, bob, carol] = [simulatedAccount(1), simulatedAccount(2), simulatedAccount(3)]
+const alice = simulatedAccount(1)
+const bob = simulatedAccount(2)
+const carol = simulatedAccount(3)
 
 /** The holder settled within the first minute of its turn: the bounty falls from then on. */
 const assertNearlyFullBounty = Effect.fnUntraced(function*(holder: typeof alice) {

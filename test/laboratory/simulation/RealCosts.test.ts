@@ -11,7 +11,8 @@ import { SettlerOptions } from "../../../src/prover/roles/settler/SettlerOptions
 import { pass, virtual } from "./virtual.ts"
 import { said, until } from "./world.ts"
 
-const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
+const alice = simulatedAccount(1)
+const bob = simulatedAccount(2)
 const inWorld = (options = {}) => Effect.provide(layer({ seed: "costs", chain: { gasPrice: 11_000_000n }, ...options }))
 
 virtual("a node has the default configuration, and the tip is a tenth of the base fee", () =>

@@ -18,7 +18,8 @@ import { transactionOf } from "../../../src/laboratory/ModelTransaction.ts"
 import { stubOf } from "../../support/stub.ts"
 
 const { redundancyWindow } = defaultParameters
-const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
+const alice = simulatedAccount(1)
+const bob = simulatedAccount(2)
 /** Gas is so cheap that a second proof pays. */
 const options = { ledger: { length: 2 }, provers: [alice, bob], chain: { gasPrice: 10_000_000n } }
 

@@ -18,7 +18,8 @@ import { type Expected, isDoing } from "../../prover/roles/activity.ts"
 import { pass, quietly } from "./virtual.ts"
 import { activityOf, assertSound, auditOf, deedsOf, hour, minute, redundancyOf, said, until, type World, worldOf } from "./world.ts"
 
-const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
+const alice = simulatedAccount(1)
+const bob = simulatedAccount(2)
 
 interface Wait {
   readonly name: string

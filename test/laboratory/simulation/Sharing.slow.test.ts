@@ -14,7 +14,8 @@ const besideRacer = Effect.provide(worldOf("racer", {
 }))
 
 const outraced = Effect.gen(function*() {
-  const [node, racer] = [yield* operatorOf(0, { blocksPerUpdate: 8 }), yield* operatorOf(1, { blocksPerUpdate: 4 })]
+  const node = yield* operatorOf(0, { blocksPerUpdate: 8 })
+  const racer = yield* operatorOf(1, { blocksPerUpdate: 4 })
   yield* Effect.all([node.start, racer.start])
   yield* settledTo(72)
   assert.deepStrictEqual([yield* alarmsOf(node), yield* alarmsOf(racer)], [["ProofsReplaced"], []])

@@ -15,7 +15,8 @@ import { pass, virtual } from "./virtual.ts"
 import { assertSound, creditsOf, hour, minute, said, until, worldOf } from "./world.ts"
 import { stubOf } from "../../support/stub.ts"
 
-const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
+const alice = simulatedAccount(1)
+const bob = simulatedAccount(2)
 const { groth16, ultrahonk } = modelProofSystems
 const crossSystem = new ProtocolParameters({ ...defaultParameters, crossSystemRedundancy: true })
 const world = (seed: string, length: number) =>

@@ -12,7 +12,9 @@ import { worldOf } from "./world.ts"
 
 const terms = { heartbeat: 2_000, expiry: 10_000, isShared: true }
 const machine = (seconds, capacity = 1) => ({ blockTime: () => Duration.seconds(seconds), capacity, jitter: 0 })
-const [rig, farm, cpus] = [machine(16), machine(128, 8), machine(8_000, 2)]
+const rig = machine(16)
+const farm = machine(128, 8)
+const cpus = machine(8_000, 2)
 
 const startCluster = Effect.fnUntraced(function*(first, second) {
   const options = { name: "first", account: simulatedAccount(1), proofs: first, settling: { redundancy: false } }

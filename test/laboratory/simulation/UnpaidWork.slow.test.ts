@@ -8,7 +8,8 @@ import { simulatedAccount } from "../../../src/laboratory/Simulation.ts"
 import { pass, virtual } from "./virtual.ts"
 import { hour, minute, said, until, worldOf } from "./world.ts"
 
-const [alice, bob] = [simulatedAccount(1), simulatedAccount(2)]
+const alice = simulatedAccount(1)
+const bob = simulatedAccount(2)
 const gwei = 10n ** 9n
 const asking = (price) => ({ reservationPrice: Effect.succeed(ProverPrice.make(price)) })
 

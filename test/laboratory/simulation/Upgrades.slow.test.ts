@@ -72,7 +72,9 @@ const tip = Effect.map(Effect.flatMap(ModelChain, ({ head }) => head), ({ state 
 virtual("three provers go through five upgrades, and one of them is never prepared", () =>
   Effect.gen(function*() {
     const versions = ["1", "2", "3", "4", "5"]
-    const [alice, bob, carol] = [yield* startProver(0, versions), yield* startProver(1, versions), yield* startProver(2, [])]
+    const alice = yield* startProver(0, versions)
+    const bob = yield* startProver(1, versions)
+    const carol = yield* startProver(2, [])
     let stoppedAt: number | undefined
     for (const keys of versions) {
       yield* name(keys, 10 * minute)

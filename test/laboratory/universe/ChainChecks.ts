@@ -75,7 +75,8 @@ export const budgetOf = (
 ): bigint => {
   const before = blocks.at(-1)!.timestamp - creditAge
   const credits = eventsIn(blocks, "Credited").filter((each) => each.account === account && each.at.timestamp <= before)
-  const [net, gross] = [limits.dailyBudget + (providers > 1 ? total(credits) : 0n), grossBudgetOf(limits)]
+  const net = limits.dailyBudget + (providers > 1 ? total(credits) : 0n)
+  const gross = grossBudgetOf(limits)
   return net < gross ? net : gross
 }
 

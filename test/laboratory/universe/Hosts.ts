@@ -74,7 +74,8 @@ export const makeHost = Effect.fnUntraced(function*(
   { connect, machines, operator, options, place, placement }: HostParts
 ): Effect.fn.Return<Host, never, Scope.Scope> {
   const name = `${operator.name}/${place}`
-  const [{ alarms, forget }, { crash, crashable }] = [yield* makeProcessAlarms, yield* makeCrashes]
+  const { alarms, forget } = yield* makeProcessAlarms
+  const { crash, crashable } = yield* makeCrashes
   const proofs = yield* proofsOf(options)
   yield* Ref.set(Context.get(proofs, ModelProver).failure, machines.end)
   const leases = yield* Effect.provideContext(Layer.build(RoleLeases.layer), operator.ports)

@@ -25,7 +25,8 @@ const waitingCheckpoints = (blocks: ReadonlyArray<ModelBlock>): ReadonlyArray<Ch
 
 /** A rival's update from the tip to the newest checkpoint, if one waits. */
 export const rivalUpdate = ({ plan }: Run, blocks: ReadonlyArray<ModelBlock>, rollup: ModelRollup, submitter: Address) => {
-  const [{ systems, tip }, checkpoints] = [blocks.at(-1)!.state, waitingCheckpoints(blocks)]
+  const { systems, tip } = blocks.at(-1)!.state
+  const checkpoints = waitingCheckpoints(blocks)
   const end = checkpoints.at(-1)?.number ?? 0
   const [parent, ...headers] = rollup.blocks.slice(tip.number, end + 1).map(({ header }) => header)
   const [first, ...rest] = headers.map((header) => modelBlockProof(parent!.ref, header, submitter).statement.leaves[0])
@@ -38,9 +39,11 @@ export const rivalUpdate = ({ plan }: Run, blocks: ReadonlyArray<ModelBlock>, ro
 
 /** Parks an update, and replaces it whenever further blocks wait. At the fault's end, the rival cancels it. */
 export const parkUpdates = Effect.fnUntraced(function*(run: Run, fault: FaultOf<"ParkedUpdate">) {
-  const [chain, ledger] = [yield* ModelChain, yield* ModelLedger]
+  const chain = yield* ModelChain
+  const ledger = yield* ModelLedger
   const sender = simulatedAccount(100_000 + fault.at)
-  let [parked, maxFeePerGas] = ["", 100n * (yield* Ref.get(chain.gasPrice))]
+  let parked = ""
+  let maxFeePerGas = 100n * (yield* Ref.get(chain.gasPrice))
   const send = Effect.fnUntraced(function*(call: ModelCall, maxPriorityFeePerGas: bigint) {
     maxFeePerGas *= 2n
     const fields = { sender, nonce: nonceIn(yield* chain.head, sender), gas: modelGas(call), call }

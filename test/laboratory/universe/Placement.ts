@@ -9,7 +9,8 @@ import type { Sharding } from "effect/cluster"
 import { seededRandom } from "../../../src/devnet/ledger/SeededRandom.ts"
 
 /** The time until a host takes a role that is free, and until it gives up one that has moved. */
-const [takesAfter, yieldsAfter] = [Duration.seconds(2), Duration.seconds(5)]
+const takesAfter = Duration.seconds(2)
+const yieldsAfter = Duration.seconds(5)
 
 export class Placement {
   readonly #seed: string

@@ -58,10 +58,8 @@ describe("plans", () => {
 
   test("a failure shrinks to the faults and the provers that it needs", async () => {
     const noise = Array.from({ length: 30 }, (_, at) => ({ _tag: "MempoolLost", at }))
-    const [outage, kill] = [
-      { _tag: "LedgerOutage", at: 5, lasts: 9 },
-      { _tag: "Kill", at: 20, lasts: 9, provers: [1] }
-    ]
+    const outage = { _tag: "LedgerOutage", at: 5, lasts: 9 }
+    const kill = { _tag: "Kill", at: 20, lasts: 9, provers: [1] }
     const plan = planWith(...noise.slice(0, 6), outage, ...noise.slice(6, 21), kill, ...noise.slice(21))
     const needs = ["LedgerOutage", "Kill"]
     const { faults, provers } = await shrink(

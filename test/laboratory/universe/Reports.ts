@@ -37,7 +37,8 @@ const events: Part = Effect.fnUntraced(function*(truth) {
   const done = ended.filter(({ outcome }) => outcome === "done")
   const credits = eventsIn(blocks, "Credited").filter(({ account }) => account === node.operator.account)
   const creditedIn = new Set(credits.map(({ at }) => at.block)).size
-  const [found, lost] = [logged(truth, "PeersFound").length, logged(truth, "PeersLost").length]
+  const found = logged(truth, "PeersFound").length
+  const lost = logged(truth, "PeersLost").length
   const updates = eventsIn(blocks, "StateUpdated").map(({ to }) => to.number)
   const checkpoints = eventsIn(blocks, "CheckpointRegistered").slice(1).map(({ checkpoint }) => checkpoint.number)
   const sent = logged(truth, "TransactionSent").length
@@ -124,7 +125,9 @@ const traces: Part = Effect.fnUntraced(function*(truth) {
   const paid = hashesOf(done.slice(0, Math.max(lastClaim, 0)).flatMap(leavesOf))
   const mistimed = done.filter((mined) => leavesOf(mined).length > 0).filter(({ block, hash }) => {
     const endOf = (stage: Stage) => spans.find((span) => span.stage === stage && span.facts["transaction"] === hash)?.end
-    const [sent = Infinity, included = Infinity, at] = [endOf("sent"), endOf("included"), timeOfBlock(truth, block)]
+    const sent = endOf("sent") ?? Infinity
+    const included = endOf("included") ?? Infinity
+    const at = timeOfBlock(truth, block)
     // L1 may make its block before the answer to the sender arrives.
     return sent > at + 1_000 || included < at || included > at + 15_000
   })

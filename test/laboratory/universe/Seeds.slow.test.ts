@@ -26,7 +26,8 @@ test.each(seeds)("ND-1, ND-3, ND-5: seed %i violates no invariant", async (seed)
 
 test("a plan from a file replays byte for byte", async () => {
   const stored = Schema.decodeUnknownSync(Plan)(JSON.parse(JSON.stringify(planOf(5))))
-  const [first, second] = [await runSeed(5), await runner.run(stored)]
+  const first = await runSeed(5)
+  const second = await runner.run(stored)
   assert.deepStrictEqual(second.log, first.log)
   assert.strictEqual(second.hash, first.hash)
 })

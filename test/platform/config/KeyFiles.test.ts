@@ -17,7 +17,8 @@ const key = `0x${digits}`
 
 /** Encrypts as the specification says, with one round of PBKDF2. */
 const keystoreOf = (password, secret = digits) => {
-  const [salt, iv] = [Buffer.alloc(32, 1), Buffer.alloc(16, 2)]
+  const salt = Buffer.alloc(32, 1)
+  const iv = Buffer.alloc(16, 2)
   const stretched = pbkdf2Sync(password, salt, 1, 32, "sha256")
   const ciphertext = createCipheriv("aes-128-ctr", stretched.subarray(0, 16), iv).update(Buffer.from(secret, "hex"))
   const crypto = {

@@ -27,7 +27,8 @@ const ownFolder = Effect.gen(function*() {
 
 /** Starts to reserve a part of the memory. `outcome` tells whether that had to wait. */
 const reserving = Effect.fnUntraced(function*(part) {
-  const [first, got] = [Promise.withResolvers(), Promise.withResolvers()]
+  const first = Promise.withResolvers()
+  const got = Promise.withResolvers()
   const fiber = yield* reserveMemory({ mebibytes: partOfMemory(part), urgent: false, onBusy: Effect.sync(() => first.resolve("waits")) }).pipe(
     Effect.tap(Effect.sync(() => [first, got].forEach(({ resolve }) => resolve("runs")))),
     Effect.andThen(Effect.never),

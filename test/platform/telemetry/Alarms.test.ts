@@ -86,7 +86,8 @@ describe("Alarms", () => {
   })
 
   test("end two minutes after their role, unless its next life finds them again", function*({ observe }) {
-    const [gone, lasting] = [{ _tag: "ClockOff", behind: 30 }, { _tag: "ProofsNotTaken", system: "groth16" }]
+    const gone = { _tag: "ClockOff", behind: 30 }
+    const lasting = { _tag: "ProofsNotTaken", system: "groth16" }
     yield* Effect.scoped(asPart(Effect.all([observe("clock", gone), observe("office", lasting), observe("pool", stuck)])))
     assert.deepStrictEqual(yield* codesAfter("1 minute"), ["ClockOff", "ProofsNotTaken"])
     yield* asPart(observe("office", lasting))

@@ -55,7 +55,8 @@ describe("retry", () => {
     Effect.gen(function*() {
       const alarm = () => ({ _tag: "L1Unavailable", reason: "L1 is down" })
       const loop = Effect.forkChild(retryForever(server().ask, { ...options, alarm }))
-      const [first, second] = [yield* loop, yield* loop]
+      const first = yield* loop
+      const second = yield* loop
       yield* TestClock.adjust("2 minutes")
       yield* Fiber.interrupt(first)
       assert.deepStrictEqual(yield* active, ["L1 is down"])

@@ -7,7 +7,8 @@ import { SpanSink } from "../../../src/platform/telemetry/Traces.ts"
 import { startReceiver } from "./receiver.ts"
 
 const span = { block: `0x${"ab".repeat(32)}`, stage: "seen", start: 1, end: 2, facts: {} } as const
-const [general, forTraces] = ["Authorization=Basic%20YWI6Yw==", "Authorization=Bearer%20abc"]
+const general = "Authorization=Basic%20YWI6Yw=="
+const forTraces = "Authorization=Bearer%20abc"
 
 describe("OpenTelemetry's variables", () => {
   // Each request that the receiver gets is listed with its authorization.

@@ -17,7 +17,8 @@ import { can, openJobs, spec } from "../../prover/jobs/conformance.ts"
 import { pass, virtual } from "../../laboratory/simulation/virtual.ts"
 import { MachineTime } from "../../laboratory/universe/MachineTime.ts"
 
-const [hour, day] = [3_600_000, 86_400_000]
+const hour = 3_600_000
+const day = 86_400_000
 const domain = { chainId: 1n, stateUpdate: toAddress(pad("0x77", { size: 20 })) }
 const keys = (["0x01", "0x02"] as const).map((key) => pad(key, { size: 32 }))
 const accounts = keys.map((key) => toAddress(privateKeyToAddress(key)))
@@ -90,9 +91,11 @@ describe.each([day, -day])("a step of the database's clock by %i ms", (error) =>
       const time = yield* machine
       yield* Effect.gen(function*() {
         const built = yield* Layer.build(SqliteDatabase.layer.pipe(Layer.provide(layerSqlite(":memory:"))))
-        const [database, terms] = [Context.get(built, Database), { heartbeat: 1_000, expiry: 5_000 }]
+        const database = Context.get(built, Database)
+        const terms = { heartbeat: 1_000, expiry: 5_000 }
         const open = openJobs(Layer.succeedContext(built), terms)
-        const [one, other] = [yield* open, yield* Effect.delay(open, 500)]
+        const one = yield* open
+        const other = yield* Effect.delay(open, 500)
         const host = yield* one.host({ name: "one", can })
         yield* other.host({ name: "other", can })
         yield* one.submit([spec("long")])

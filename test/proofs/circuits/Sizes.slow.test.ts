@@ -79,7 +79,8 @@ it("a block of one transfer over sixteen accounts is taken, and with another sib
   await fs.writeFile(program, mainProgram("block", parameters))
   const { wasm: file } = await Effect.runPromise(compileCircuit({ name: "block", program, directory, unoptimised: true }))
   const wasm = await fs.readFile(file)
-  const [alice, bob] = [wallet("alice"), wallet("bob")]
+  const alice = wallet("alice")
+  const bob = wallet("bob")
   const ledger = new Ledger([[15, { owner: alice.owner, balance: 10n ** 18n, nonce: 0n }]], 2)
   const transfer = sign(alice, { from: 15, to: 4, toOwner: bob.owner, amount: 5n, maxProverFee: 10n ** 9n, nonce: 0n })
   const { header, inputs } = buildBlock(ledger, parentOf(ledger), [transfer], { size: 1 })

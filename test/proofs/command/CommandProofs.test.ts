@@ -56,7 +56,8 @@ layer(shellProofs(), { excludeTestServices: true })("a proof system by command",
   it.effect("ST-3: proves blocks, puts them together, and encodes them with their ancestry for L1", () =>
     Effect.gen(function*() {
       const { merge, mergersOf, proveAncestry, proveBlock, proveForL1, verify, verifyAncestry } = yield* ProofSystem
-      const [first, second] = [yield* proveBlock(witness(1, "good"), alice, quiet), yield* proveBlock(witness(2, "good"), bob, quiet)]
+      const first = yield* proveBlock(witness(1, "good"), alice, quiet)
+      const second = yield* proveBlock(witness(2, "good"), bob, quiet)
       const proof = yield* merge(first, second, alice, quiet)
       yield* verify(proof)
       assert.deepStrictEqual(proof.statement.leaves.map(({ prover }) => prover), [alice, bob])

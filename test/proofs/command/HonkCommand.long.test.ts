@@ -42,7 +42,8 @@ it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, an
     const { checkpoints } = yield* registerChain(world, headers[0]!, [headers[4]!])
 
     const startProver = Effect.suspend(() => Effect.map(Layer.build(CommandProofs.layer({ keys, workers: 1 })), Context.get(ProofSystem)))
-    const [ofAlice, ofBob] = [yield* startProver, yield* startProver]
+    const ofAlice = yield* startProver
+    const ofBob = yield* startProver
     const [one, three] = yield* Effect.forEach([witnesses[0]!, witnesses[2]!], (witness) => ofAlice.proveBlock(witness, alice, quiet))
     const [two, four] = yield* Effect.forEach([witnesses[1]!, witnesses[3]!], (witness) => ofBob.proveBlock(witness, bob, quiet))
     const left = yield* ofAlice.merge(one!, two!, alice, quiet)

@@ -80,12 +80,14 @@ describe("a large proof", () => {
     const system = yield* systemOf(() => 100_000, { maxProofBytes: 100_000 })
     const files = yield* ProofFiles
     const own = yield* proveUpTo(system, 1)
-    let [wanted, fetched] = [true, 0]
+    let wanted = true
+    let fetched = 0
     const planner = { wants: () => Effect.succeed(wanted), offer: ({ proof }) => Effect.as(system.verify(proof), true) }
     const takeIn = yield* makeProofIntake(Effect.void).pipe(Effect.provideService(ProofSystem, system), Effect.provideService(TreePlanner, planner))
     const naming = (bytes) => new Proof({ ...own, files: [describeFile(bytes)] })
     const offer = (bytes) => takeIn(naming(bytes), Effect.sync(() => Option.some(bytes)).pipe(Effect.tap(() => Effect.sync(() => fetched++))))
-    const [valid, wrong] = [Buffer.alloc(50_000, headers[1].hash), Buffer.alloc(50_000)]
+    const valid = Buffer.alloc(50_000, headers[1].hash)
+    const wrong = Buffer.alloc(50_000)
 
     assert.isFalse(yield* offer(Buffer.alloc(100_001, headers[1].hash)))
     wanted = false

@@ -27,7 +27,8 @@ export const start = Effect.fnUntraced(function*(fields: object = {}, workers = 
   write("manifest.json", JSON.stringify({ ...manifest, ...fields }))
   write("events")
   write("ready")
-  const [warnings, notes]: Array<Array<string>> = [[], []]
+  const warnings: Array<string> = []
+  const notes: Array<string> = []
   const logger = Logger.layer([Logger.make(({ logLevel, message }) => void (logLevel === "Warn" ? warnings : notes).push(String(message)))])
   const system = Context.get(yield* Layer.build(Layer.provide(CommandProofs.layer({ keys, workers }), logger)), ProofSystem)
   const events = (kind: string) =>

@@ -97,7 +97,8 @@ layer(Proved.layer.pipe(Layer.provideMerge(groth16({ workers: 2 }))), { excludeT
       yield* refused(withStatement(first, new Statement({ ...first.statement, from: foreign })), /equation/)
 
       const both = yield* merge(first, second, alice, quiet)
-      const [a, b] = [first.bytes.slice(2), second.bytes.slice(2)]
+      const a = first.bytes.slice(2)
+      const b = second.bytes.slice(2)
       yield* refused(withBytes(both, `0x${b}${a}`), /equation/)
       const [leafA, leafB] = both.statement.leaves
       yield* refused(withStatement(both, new Statement({ from: both.statement.from, leaves: [leafB!, leafA] })), /equation/)

@@ -101,7 +101,8 @@ layer(services, { excludeTestServices: true })("proofs as L1 takes them", (it) =
       const pairs = 192 * 3
       assert.strictEqual(slice(alone, 0, pairs), slice(withAncestry, 0, pairs))
       // The same proofs of the same blocks, summed for an update without ancestry, and for one with.
-      const [blockC, ancestryC] = [slice(withAncestry, -128, -64), slice(withAncestry, -64)]
+      const blockC = slice(withAncestry, -128, -64)
+      const ancestryC = slice(withAncestry, -64)
       assert.isFalse(yield* verify({ ...three, ancestry: undefined }, concat([slice(alone, 0, pairs), blockC])))
       assert.isFalse(yield* verify(three, concat([slice(withAncestry, 0, -128), slice(alone, pairs), ancestryC])))
     }))

@@ -42,7 +42,8 @@ describe("a foreign key under the hash of an allowed one", () => {
           (proof) => ({ statement: statementOf(index), tree: { circuit: "block", merges: [0], mergers: [], proof } }) satisfies HonkProver.ProvenRange
         )
 
-      const [first, second] = [yield* rangeBy(forger, 0), yield* rangeBy(forger, 1)]
+      const first = yield* rangeBy(forger, 0)
+      const second = yield* rangeBy(forger, 1)
       assert.isTrue(yield* forger.verify(first), "the foreign circuit proves the block")
       assert.isFalse(yield* honest.verify(first), "and the node refuses the proof")
       const [leaf] = second.statement.leaves

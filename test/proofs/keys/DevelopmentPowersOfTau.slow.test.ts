@@ -33,7 +33,9 @@ describe("powers of tau for development", () => {
   it("are the powers of one secret, times 1, alpha and beta", async () => {
     const { G1, G2 } = curve
     const inG1 = (section: number, count: number) => points(file, section, count, 64)
-    const [tauG1, alphaTauG1, betaTauG1] = [await inG1(2, 2 * size - 1), await inG1(4, size), await inG1(5, size)]
+    const tauG1 = await inG1(2, 2 * size - 1)
+    const alphaTauG1 = await inG1(4, size)
+    const betaTauG1 = await inG1(5, size)
     const tauG2 = await points(file, 3, size, 128)
     const [betaG2] = await points(file, 6, 1, 128)
     assert.isTrue(G1.eq(tauG1[0]!, G1.one))

@@ -10,7 +10,8 @@ describe("the event log", () => {
       const read = (lastId?: string) => Effect.map(Stream.runCollect(Stream.take(log.follow(lastId), 2)), (all) => [...all])
       const [first] = yield* read()
       const id = /^id: (\w+)-3\n/.exec(Buffer.from(first!).toString())![1]!
-      const [one, other] = [yield* read(`${id}-1`), yield* read(`${id}-1`)]
+      const one = yield* read(`${id}-1`)
+      const other = yield* read(`${id}-1`)
       assert.match(Buffer.concat(one).toString(), /^id: \w+-2\nevent: node\ndata: \{.*\}\n\nid: \w+-3\nevent: chain\ndata: \{.*\}\n\n$/)
       for (const [i, bytes] of one.entries()) assert.isTrue(bytes === other[i], "the same object")
       assert.isTrue((yield* read())[1] === (yield* read("another-1"))[1], "also the whole state")

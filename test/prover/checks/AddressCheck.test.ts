@@ -2,7 +2,8 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { addressChecks } from "../../../src/prover/checks/AddressCheck.ts"
 
-const [server, home] = [["127.0.0.1", "::1", "11.0.0.1"], ["192.168.1.2"]]
+const server = ["127.0.0.1", "::1", "11.0.0.1"]
+const home = ["192.168.1.2"]
 const listen = ["/ip4/0.0.0.0/tcp/9000"] as const
 
 const said = (...args: Parameters<typeof addressChecks>) => {

@@ -37,7 +37,9 @@ const holdersWith = Effect.fnUntraced(function*(delays) {
 
 it.effect("ND-1: a host learns that its lease has ended, although the next holder has already left", () =>
   Effect.gen(function*() {
-    const [leases, { sql }, holders] = [yield* RoleLeases, yield* Database, yield* holdersWith([])]
+    const leases = yield* RoleLeases
+    const { sql } = yield* Database
+    const holders = yield* holdersWith([])
     const { epoch } = yield* leases.take("settler", "a", address)
     assert.isTrue(Option.isNone(yield* yield* awaiting(holders.lost("settler", epoch))))
     const lost = yield* awaiting(holders.lost("settler", epoch))
@@ -57,7 +59,8 @@ it.effect("ND-2: a caller finds a role's new host, although an older answer arri
 
 it.effect("ND-5: a host shows that the database takes no writes, although its alarms cannot be stored", () =>
   Effect.gen(function*() {
-    const [{ sql }, { changes }] = [yield* Database, yield* Alarms]
+    const { sql } = yield* Database
+    const { changes } = yield* Alarms
     const codesLater = Effect.andThen(TestClock.adjust("90 seconds"), Stream.runHead(changes)).pipe(
       Effect.map((alarms) => Option.getOrThrow(alarms).map(({ cause }) => cause._tag))
     )

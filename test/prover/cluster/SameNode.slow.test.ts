@@ -272,7 +272,9 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
     Effect.gen(function*() {
       const { api, json: { data }, local } = yield* unusual
       const fs = yield* FileSystem.FileSystem
-      const [database, file, config] = [yield* freshDatabase, join(data, "database.url"), join(data, "prover.json")]
+      const database = yield* freshDatabase
+      const file = join(data, "database.url")
+      const config = join(data, "prover.json")
       yield* fs.writeFileString(file, Redacted.value(database), { mode: 0o600 })
       const status = (...flags) => Effect.promise(() => lignumHere(["status", ...flags]))
       assert.match((yield* status("--database-file", file)).stderr, /no cluster has been started on this database/)
@@ -301,7 +303,8 @@ layer(services, { excludeTestServices: true })("a node on one host and on two", 
         yield* write({ ledger, bootstrap })
         const json = { ...own, l1, gossip: { ...gossip, mdns: false }, join: l1.addressesFile }
         yield* hosts === 1 ? startNode(yield* readOwn(json), { proofSystem }) : twoHosts(json)
-        const [server, peer] = [yield* doorbell, yield* doorbell]
+        const server = yield* doorbell
+        const peer = yield* doorbell
         yield* write({ ledger: { url: `http://127.0.0.1:${server.port}` }, bootstrap: [`/ip4/127.0.0.1/tcp/${peer.port}`] })
         yield* until("both are called", () => server.heard.includes("GET /genesis") && peer.heard.includes("multistream"), { within: "1 minute" })
       }))

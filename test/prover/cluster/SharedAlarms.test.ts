@@ -19,7 +19,8 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("alar
           Layer.buildWithScope(Layer.fresh(SharedAlarms.layer(name, Duration.millis(300)).pipe(Layer.provide(PostgresDatabase.layer(url)))), scopes[place]),
           Context.get(Alarms)
         )
-      const [one, other] = [yield* hostAt(0, "a"), yield* hostAt(1, "b")]
+      const one = yield* hostAt(0, "a")
+      const other = yield* hostAt(1, "b")
       const seen = yield* Queue.unbounded<string>()
       yield* Effect.forkScoped(Stream.runForEach(other.changes, (alarms) => Queue.offer(seen, alarms.map(({ message }) => message).join("; "))))
       assert.strictEqual(yield* Queue.take(seen), "")
@@ -55,7 +56,8 @@ layer(Layer.merge(Postgres.layer, quietly), { excludeTestServices: true })("alar
     Effect.gen(function*() {
       const alarms = Layer.provide(SharedAlarms.layer("a", Duration.millis(300)), PostgresDatabase.layer(yield* freshDatabase))
       const open = Effect.map(Layer.build(Layer.fresh(alarms)), Context.get(Alarms))
-      const [older, newer] = [yield* open, yield* open]
+      const older = yield* open
+      const newer = yield* open
       const shown = (count) => Stream.runHead(Stream.filter(newer.changes, ({ length }) => length === count))
       yield* older.observe("name", { _tag: "HostSuperseded", host: "a" })
       assert.match((yield* shown(1)).value[0].message, /`--name`/)

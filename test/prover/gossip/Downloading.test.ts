@@ -54,7 +54,9 @@ describe("OC-1: a large proof", () => {
   }
   for (const [fault, { score, serve, within }] of Object.entries(faults)) {
     inNetwork(`comes from another peer if its announcer ${fault}`, function*() {
-      const [liar, node] = [yield* join("liar", serve), yield* join("node"), yield* join("honest", sends)]
+      const liar = yield* join("liar", serve)
+      const node = yield* join("node")
+      yield* join("honest", sends)
       yield* pass(1)
       yield* liar.gossip.publish(proofMessage(announced(1)))
       yield* pass(7)
@@ -64,7 +66,9 @@ describe("OC-1: a large proof", () => {
   }
 
   inNetwork("is not delayed by a peer that withholds many others, and that peer is cut off", function*() {
-    const [liar, honest, node] = [yield* join("liar", () => Effect.never), yield* join("honest", sends), yield* join("node")]
+    const liar = yield* join("liar", () => Effect.never)
+    const honest = yield* join("honest", sends)
+    const node = yield* join("node")
     yield* pass(1)
     for (let block = 10; block < 50; block++) yield* liar.gossip.publish(proofMessage(announced(block)))
     yield* pass(1)

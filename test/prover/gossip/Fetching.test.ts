@@ -9,7 +9,8 @@ import { defaultReception, Reception } from "../../../src/prover/gossip/Receptio
 import { range } from "../../domain/builders.ts"
 import { virtual } from "../../laboratory/simulation/virtual.ts"
 
-const [endless, honest] = [PeerId.make("endless"), PeerId.make("honest")]
+const endless = PeerId.make("endless")
+const honest = PeerId.make("honest")
 
 describe("OC-1: fetching what gossip lost", () => {
   virtual("takes minutes at most, though a peer with merits sends useless proofs for ever, as slowly as it may", () =>

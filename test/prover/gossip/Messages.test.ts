@@ -49,7 +49,9 @@ describe("messages", () => {
   })
 
   it("OC-1: numbers out of range are refused, so that the node can calculate with all others", () => {
-    const [last, wide, heavy] = [Number.MAX_SAFE_INTEGER, 2n ** 96n - 1n, 2n ** 64n - 1n]
+    const last = Number.MAX_SAFE_INTEGER
+    const wide = 2n ** 96n - 1n
+    const heavy = 2n ** 64n - 1n
     const numbers = [0, 1, last - 2, last - 1, last]
     const [first, second] = range(0, 2).statement.leaves
     let read = 0
@@ -107,7 +109,8 @@ describe("OC-3: a hint's signature", () => {
   })
 
   it("OC-3: counts for an account whose key is elsewhere, once it has vouched for the node's key", () => {
-    const [node, account] = [Redacted.make(pad("0x2c", { size: 32 })), Redacted.make(pad("0x2a", { size: 32 }))]
+    const node = Redacted.make(pad("0x2c", { size: 32 }))
+    const account = Redacted.make(pad("0x2a", { size: 32 }))
     const vouched = { prover: signer.prover, voucher: vouch(domain, publicHintKey(node), account) }
     assert.isTrue(isVouched(domain, node, vouched))
     assert.isFalse(isVouched(domain, node, { ...vouched, prover: prover(1) }))

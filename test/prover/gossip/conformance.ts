@@ -75,7 +75,9 @@ export const conformance = (test: NetworkTest): void => {
       const alice = yield* start("alice", [])
       const bob = yield* start("bob", [alice])
       const carol = yield* start("carol", [bob])
-      const [bad, late, good] = [range(0, 1), range(0, 2), range(0, 3)]
+      const bad = range(0, 1)
+      const late = range(0, 2)
+      const good = range(0, 3)
       const verdicts = new Map<ProofId, Verdict>([[bad.id, "reject"], [late.id, "ignore"]])
       const atBob = yield* listen(bob, (message) => (message.kind === "proof" ? verdicts.get(message.proof.id) : undefined) ?? "accept")
       const atCarol = yield* listen(carol)

@@ -11,7 +11,10 @@ const host = (session, seconds, more = {}) => ({
   can: { ...can, slots: 1, times: seconds === undefined ? {} : { [block]: 1_000 * seconds } },
   ...more
 })
-const [rig, farm, cpu, newcomer] = [host("rig", 16), host("farm", 128), host("cpu", 8_000), host("new", undefined)]
+const rig = host("rig", 16)
+const farm = host("farm", 128)
+const cpu = host("cpu", 8_000)
+const newcomer = host("new", undefined)
 
 const ready = (id, more = {}) => ({ ...spec(id), kind: "block", holder: undefined, age: 0, troubles: 0, ...more })
 const heldBy = ({ session }, seconds, more = {}) => ready(`held by ${session}`, { holder: session, age: 1_000 * seconds, ...more })

@@ -58,7 +58,8 @@ const startHost = Effect.fnUntraced(function*(name, lacks?) {
 const proofOf = (number) => modelBlockProof(refOf(number - 1), headerOf(firstRollup, number), account)
 
 const submit = Effect.fnUntraced(function*(...numbers) {
-  const [system, ledger] = [yield* ProofSystem, yield* LedgerSource]
+  const system = yield* ProofSystem
+  const ledger = yield* LedgerSource
   const specs = yield* Effect.forEach(numbers, (number) => Effect.flatMap(ledger.witness(number), (witness) => blockJob(system, witness, account)))
   yield* (yield* Jobs).submit(specs)
   return specs.map(({ id }) => id)

@@ -104,7 +104,8 @@ describe("kill -9", () => {
       const count = 300
       yield* jobs.submit(specs(count))
 
-      const [killed, frozen] = [yield* runHost(url, "killed"), yield* runHost(url, "frozen")]
+      const killed = yield* runHost(url, "killed")
+      const frozen = yield* runHost(url, "frozen")
       yield* killed.until("done", 20)
       yield* frozen.until("took", 20)
       killed.child.kill("SIGKILL")

@@ -334,8 +334,10 @@ export const conformance = (name: string, place: Place) => {
     test("ND-4: an idle host takes over from one that is much slower, and then gets the next job, too", ({ process }) =>
       Effect.gen(function*() {
         const terms = { heartbeat: 100, expiry: 3_600_000, isShared: true }
-        const [here, there] = [yield* process(terms), yield* process(terms)]
-        const [fast, slow] = [yield* here.host({ name: "fast", can }), yield* there.host({ name: "slow", can })]
+        const here = yield* process(terms)
+        const there = yield* process(terms)
+        const fast = yield* here.host({ name: "fast", can })
+        const slow = yield* there.host({ name: "slow", can })
         const revocation = yield* hearRevocations(slow)
         yield* here.submit([spec("first"), spec("tip")])
         yield* workThrough(fast, 1)
@@ -501,7 +503,8 @@ export const conformance = (name: string, place: Place) => {
         const count = 300
         const jobs = yield* process()
         const held = new Map<string, number>()
-        let [ended, most] = [0, 0]
+        let ended = 0
+        let most = 0
         const finished = yield* Deferred.make<void>()
         const work = Effect.fnUntraced(function*(host: Host, seed: number) {
           let draw = seed

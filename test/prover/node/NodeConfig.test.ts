@@ -140,7 +140,9 @@ describe("the configuration of a node", () => {
           yield* Effect.addFinalizer(() => Effect.sync(() => vi.unstubAllEnvs()))
           const file = write(least)
           const without = yield* readNodeConfig(file)
-          const [host, port, url] = ["127.0.0.1", "7", "tcp://127.0.0.1:7"]
+          const host = "127.0.0.1"
+          const port = "7"
+          const url = "tcp://127.0.0.1:7"
           const links = { SERVICE_HOST: host, SERVICE_PORT: port, SERVICE_PORT_WEB_PAGE: port, PORT: url, PORT_7_TCP: url }
           const parts = { PORT_7_TCP_PROTO: "tcp", PORT_7_TCP_PORT: port, PORT_7_UDP_ADDR: host }
           for (const [name, value] of Object.entries({ ...links, ...parts })) vi.stubEnv(`${service}_${name}`, value)

@@ -23,7 +23,8 @@ export const least = {
   settling: { blocksPerUpdate: 3, maxBlocks: 16, patience: "2 minutes", maxFeePerGas: "500000000000" }
 }
 
-const [address, hash] = [`0x${"11".repeat(20)}`, `0x${"1".repeat(64)}`]
+const address = `0x${"11".repeat(20)}`
+const hash = `0x${"1".repeat(64)}`
 
 /** What a rollup's `join.json` must say at least. */
 export const leastJoin = {

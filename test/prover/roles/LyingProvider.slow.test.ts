@@ -64,7 +64,8 @@ const outboxBehind = Effect.fnUntraced(function*(story: Story, first: Partial<Cl
       Effect.sync(() => Option.map(Option.fromUndefinedOr(claims.receipts.get(hash)), (succeeded) => ({ block: 1, succeeded, gasUsed: 1n, cost: 1n }))),
     send: (transaction) =>
       Effect.suspend(() => {
-        const [worst, before] = [real.worstCost(transaction), worstByNonce.get(transaction.nonce) ?? 0n]
+        const worst = real.worstCost(transaction)
+        const before = worstByNonce.get(transaction.nonce) ?? 0n
         worstByNonce.set(transaction.nonce, worst > before ? worst : before)
         const { call, maxFeePerGas } = transactionOf(transaction.raw)
         const answer = story(claims, { ...transaction, cancels: call.kind === "nothing", isCheap: maxFeePerGas < gwei / 10n })

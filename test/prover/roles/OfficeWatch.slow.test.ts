@@ -76,7 +76,8 @@ describe("a node and its state update", () => {
     Effect.gen(function*() {
       yield* startRoles()
       yield* decide({ _tag: "NameSuccessor", successor, validUntil: forever, ...signed() })
-      const [l1, options] = [yield* L1, yield* SettlerOptions]
+      const l1 = yield* L1
+      const options = yield* SettlerOptions
       const inOffice = options.parameters
       const inFile = new ProtocolParameters({ ...inOffice, proofDeadline: 2 * inOffice.proofDeadline })
       const { changes } = Context.get(

@@ -16,7 +16,8 @@ import { failed, inBuild, settles, tip, withNode } from "./faultyNode.ts"
 import { Knobs, strangersProof } from "./model.ts"
 import { stubOf } from "../../support/stub.ts"
 
-const [bundles, merges] = [{}, { merges: true }]
+const bundles = {}
+const merges = { merges: true }
 
 /** The minutes within which a node settles again. */
 const promised = 15

@@ -98,7 +98,8 @@ describe("ND-3: a node whose budget pays for three updates of four blocks", () =
 describe("ND-3: a node with a backlog of updates of 100,000 gas a block", () => {
   const runWith = (price, settling, funds = 10n ** 24n) =>
     Effect.gen(function*() {
-      const [l1, knobs] = [yield* L1, yield* Knobs]
+      const l1 = yield* L1
+      const knobs = yield* Knobs
       const gasOf = (call) => 400_000n + 100_000n * BigInt(call.update?.statement.leaves.length ?? 0)
       const sized = stubOf(l1, {
         earningsSources: [],
@@ -118,7 +119,8 @@ describe("ND-3: a node with a backlog of updates of 100,000 gas a block", () => 
     }).pipe(Effect.provide(worldWith({ patience: "10 seconds", maxFeePerGas: 100n * price, minPriorityFeePerGas: 0n, ...settling })))
   /** The worst cost of an update of so many blocks. */
   const worst = (blocks, price) => (400_000n + 100_000n * blocks) * price * 18n / 10n
-  const [cheap, dear] = [gasPrice / 10n, 10n * gasPrice]
+  const cheap = gasPrice / 10n
+  const dear = 10n * gasPrice
 
   virtual(
     "sends half of an update that does not fit into the budget",

@@ -28,7 +28,8 @@ const loopback: Address = { host: "127.0.0.1", port: 0 }
 const world = Effect.fnUntraced(function*(limits: Partial<ListenLimits> = {}) {
   const logged: Array<string> = []
   const running = { now: 0, most: 0, long: 0 }
-  const [given, waiting] = [yield* Ref.make(0), yield* Ref.make(0)]
+  const given = yield* Ref.make(0)
+  const waiting = yield* Ref.make(0)
   const echo = Layer.succeed(Echo, {
     echo: ({ text }) =>
       Effect.acquireUseRelease(

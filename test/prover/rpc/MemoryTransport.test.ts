@@ -56,7 +56,8 @@ describe("ND-2: roles over the memory transport", () => {
     Effect.gen(function*() {
       class View extends Schema.Class<View>("test/View")({ total: Schema.BigIntFromString }) {}
       const rpcs = RpcGroup.make(Rpc.make("changes", { success: View, stream: true }))
-      const [Viewed, view] = [Context.Service("test/Viewed"), new View({ total: 1n })]
+      const Viewed = Context.Service("test/Viewed")
+      const view = new View({ total: 1n })
       const role = Layer.succeed(Viewed, { changes: () => Stream.make(view) })
       yield* Layer.build(Layer.provide(serveRole("settler", rpcs, Viewed), role))
       const client = Context.get(yield* Layer.build(connectRole("settler", rpcs, Viewed)), Viewed)

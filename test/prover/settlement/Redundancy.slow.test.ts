@@ -74,7 +74,8 @@ layer(services, { excludeTestServices: true })("redundancy on a real chain", (it
           proof: yield* system.proveForL1({ submitter: holder, proof: each, ancestry: undefined }, () => Effect.void)
         }
       })
-      const [redundant, copy] = [yield* redundantOf(own), yield* redundantOf(proof)]
+      const redundant = yield* redundantOf(own)
+      const copy = yield* redundantOf(proof)
       assert.match((yield* Effect.flip(l1.dryRun({ kind: "redundant", redundant }))).message, /RW4_NotYourTurn/)
       const request = { address: world.deployment.stateUpdate, abi: stateUpdateAbi, functionName: "submitRedundant" } as const
       const copied = Effect.tryPromise({

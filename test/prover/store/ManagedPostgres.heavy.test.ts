@@ -49,7 +49,8 @@ const expectTransport = Effect.fnUntraced(function*(url: string, expected: strin
 describe("TLS to Postgres", () => {
   test("each sslmode connects as with libpq", function*({ asOwner, at, urlOf }) {
     for (const name of ["either", "tlsonly", "plainonly"]) asOwner(`CREATE DATABASE ${name} OWNER prover`)
-    const [ca, other] = [`sslrootcert=${at("ca.crt")}`, `sslrootcert=${at("other.crt")}`]
+    const ca = `sslrootcert=${at("ca.crt")}`
+    const other = `sslrootcert=${at("other.crt")}`
     const table = {
       "": ["tls", "tls", "plain"],
       "sslmode=disable": ["plain", "refused", "plain"],

@@ -18,7 +18,8 @@ describe("ND-1: a database that does not work for a while", () => {
   it.effect("SQLite with a full disk: proofs and transactions wait for an hour, and are kept once there is room", () =>
     Effect.gen(function*() {
       const built = yield* Layer.build(Layer.provideMerge(soleStore, connectionsTo(yield* sqlite.fresh)))
-      const [{ sql, trouble }, store] = [Context.get(built, Database), Context.get(built, Store)]
+      const { sql, trouble } = Context.get(built, Database)
+      const store = Context.get(built, Store)
       const [[pages]] = yield* sql`PRAGMA page_count`.values as Effect.Effect<[[number]]>
       yield* sql`PRAGMA max_page_count = ${sql.literal(String(pages))}`
       const proofs = Array.from({ length: 200 }, (_, i) => range(i, i + 1))

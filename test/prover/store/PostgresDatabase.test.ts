@@ -45,7 +45,8 @@ describe("the shared database", () => {
   it.live("what is told in a transaction is heard by others once it is committed, and not if it is not; connections that break are replaced", () =>
     withServer(Effect.gen(function*() {
       const url = yield* freshDatabase
-      const [one, other] = [yield* open(url), yield* open(url)]
+      const one = yield* open(url)
+      const other = yield* open(url)
       const heard = yield* Queue.unbounded<string | undefined>()
       yield* (yield* other.news("roles")).pipe(Stream.runForEach((payload) => Queue.offer(heard, payload)), Effect.forkScoped({ startImmediately: true }))
       const tell = (...news: ReadonlyArray<News>) => one.commit(Effect.succeed({ result: undefined, news }))

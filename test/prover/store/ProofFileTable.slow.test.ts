@@ -21,7 +21,8 @@ for (const database of databases()) {
   describe(`proof files in ${database.name}`, { tags: database.tags }, () => {
     it.live("last across a restart, beside the proofs of a database that had no such table", () =>
       Effect.gen(function*() {
-        const [name, bytes] = [yield* database.fresh, randomBytes(8 * 2 ** 20)]
+        const name = yield* database.fresh
+        const bytes = randomBytes(8 * 2 ** 20)
         yield* Effect.gen(function*() {
           const { sql } = yield* Database
           yield* (yield* Store).putProof(range(0, 1))
@@ -39,7 +40,8 @@ for (const database of databases()) {
     it.live("are discarded only if their proof was not kept, and pruned with their blocks", () =>
       Effect.flatMap(database.fresh, (name) =>
         Effect.gen(function*() {
-          const [store, files] = [yield* Store, yield* ProofFiles]
+          const store = yield* Store
+          const files = yield* ProofFiles
           const proofs = yield* Effect.forEach(Array.from({ length: 20 }), (_, i) => storeInFile(range(i, i + 1), randomBytes(10)))
           yield* store.putProof(proofs[0])
           for (const { id } of proofs.slice(0, 2)) yield* files.discard(id)

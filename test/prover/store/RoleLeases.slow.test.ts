@@ -34,7 +34,8 @@ const assertFencedOff = (exit: Exit.Exit<unknown, unknown>, { epoch, role }: Rol
 
 /** A fence that lets a write through, and stops it in the middle of its transaction until the gate is open. */
 const stoppedWithin = Effect.fnUntraced(function*({ check }: RoleLease["fence"]) {
-  const [reached, gate] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
+  const reached = yield* Deferred.make<void>()
+  const gate = yield* Deferred.make<void>()
   return { reached, gate, fence: { check: Effect.andThen(check, Effect.andThen(Deferred.succeed(reached, undefined), Deferred.await(gate))) } }
 })
 
@@ -95,7 +96,8 @@ for (const database of [sqlite, postgres]) {
       Effect.gen(function*() {
         const [a, b] = yield* hostsOf(database, 2)
         const former = yield* a!.leases.take("settler", "a", address(1))
-        const [taken, gate] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
+        const taken = yield* Deferred.make<void>()
+        const gate = yield* Deferred.make<void>()
         const taking = yield* Effect.forkChild(b!.database.commit(Effect.gen(function*() {
           const lease = yield* b!.leases.take("settler", "b", address(2))
           yield* Deferred.succeed(taken, undefined)

@@ -33,7 +33,8 @@ describe("the tables of the store", () => {
       const fs = yield* FileSystem.FileSystem
       const file = join(yield* fs.makeTempDirectoryScoped(), "node.db")
       yield* Effect.provide(Store, open(file))
-      const [from, to] = [ref(0), ref(3)]
+      const from = ref(0)
+      const to = ref(3)
       // As that version wrote them: the same blocks were settled by the second of two transactions, which was replaced once.
       yield* Effect.provide(
         Effect.gen(function*() {

@@ -32,7 +32,9 @@ for (const database of databases()) {
         Effect.gen(function*() {
           const { sql } = yield* Database
           const store = yield* Store
-          const [broken, changed, whole] = [range(0, 1), range(1, 2), range(2, 3)]
+          const broken = range(0, 1)
+          const changed = range(1, 2)
+          const whole = range(2, 3)
           for (const proof of [broken, changed, whole]) yield* store.putProof(proof)
           yield* sql`UPDATE proofs SET body = 'x' WHERE id = ${broken.id}`
           // Readable, and another proof than the one that was verified.

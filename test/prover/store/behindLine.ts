@@ -26,7 +26,8 @@ const openBehind = Effect.fnUntraced(function*(postgres, line: HostOptions) {
   yield* Effect.provide(makeStoreTables, connectionsTo(url.href))
   const near = yield* openJobs(connectionsTo(url.href))
   const { addHost } = yield* openInternet
-  const [server, home] = [yield* addHost(), yield* addHost({ kind: "behind NAT", delay: 10, ...line })]
+  const server = yield* addHost()
+  const home = yield* addHost({ kind: "behind NAT", delay: 10, ...line })
   yield* server.serve(Number(url.port))
   url.port = String(yield* home.reach(Number(url.port), server.address))
   const services = yield* Layer.build(Layer.provideMerge(ProofFileTable.layer, connectionsTo(url.href)))

@@ -44,7 +44,8 @@ export const psql = (url: string, statement: string, env: object = {}) =>
 
 const startPooler = Effect.fnUntraced(function*(folder: string, postgres: number, settings: ReadonlyArray<string>) {
   const [port] = yield* freePorts(1)
-  const [file, users] = [join(folder, `${port}.ini`), join(folder, "users")]
+  const file = join(folder, `${port}.ini`)
+  const users = join(folder, "users")
   writeFileSync(users, `"prover" "secret"\n`, { mode: 0o644 })
   const ini = `[databases]
 * = host=127.0.0.1 port=${postgres}

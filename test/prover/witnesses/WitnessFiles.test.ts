@@ -65,7 +65,8 @@ const test = (name, body) => it.effect(name, () => Effect.gen(body).pipe(Effect.
 describe("a rollup's own ledger", () => {
   it.live("stores a block's file, serves it after a restart, and forgets it when told", () =>
     Effect.gen(function*() {
-      const [folder, data] = [yield* newFolder, yield* newFolder]
+      const folder = yield* newFolder
+      const data = yield* newFolder
       const open = Effect.flatMap(Layer.build(layerLedgerFile(join(folder, "ledger.db"))), (database) =>
         Effect.provideContext(
           openLedger({

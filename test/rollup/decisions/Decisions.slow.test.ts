@@ -60,7 +60,8 @@ deployed("ST-10: an upgrade installs another program, and pays no block twice", 
     sent,
     url
   } = its
-  const [first, old] = [await its.active(), json("join.json")]
+  const first = await its.active()
+  const old = json("join.json")
   for (const number of [1, 2]) await its.register(number)
   assert.isTrue(await its.settle(1))
   const before = await sent()
@@ -152,7 +153,8 @@ deployed("a wind-down returns all that no prover has earned", { market }, async 
   const { chain, checking, deploying, json, ok, pass, proposing, refused, sent, vault, wallet } = its
   for (const number of [1, 2]) await its.register(number)
   assert.isTrue(await its.settle(1))
-  const [held, credit] = [await chain.getBalance(vault), await its.read(vault, "creditOf", prover)]
+  const held = await chain.getBalance(vault)
+  const credit = await its.read(vault, "creditOf", prover)
   assert.include(await refused(proposing("wind-down", "--to", vault.address)), "takes no ether")
   const stopped = await pass("wind-down", "--to", team)
   await pass("upgrade", "--withdraw")

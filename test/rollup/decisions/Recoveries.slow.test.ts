@@ -14,7 +14,8 @@ import { deployed, fees, withSource } from "./deployed.ts"
 import { createSafe, execute } from "./safe.ts"
 
 const ether = 10n ** 18n
-const [real, fork] = [batchesUpTo(6), batchesUpTo(6, 1)]
+const real = batchesUpTo(6)
+const fork = batchesUpTo(6, 1)
 
 /** Serves the real batches as a validator and as a sequencer do. Returns its URL. */
 const serveChain = () =>

@@ -7,7 +7,8 @@ import { proposalOf, progressOf } from "../../../src/rollup/decisions/DecisionPr
 import { tally } from "../../../src/rollup/decisions/Tally.ts"
 import { entries, pairs } from "../deciding.ts"
 
-const [address, inOffice] = [`0x${"11".repeat(20)}`, `0x${"22".repeat(20)}`]
+const address = `0x${"11".repeat(20)}`
+const inOffice = `0x${"22".repeat(20)}`
 const validators = new ValidatorSet({ epoch: 1n, publicKeys: [pairs[0].publicKey, pairs[1].publicKey] })
 const registry = { chainId: 1, address, now: 100, validators, inOffice, named: zeroAddress, namings: 1 }
 const handOver = (url) => ({ kind: "hand-over", validators: [{ ...entries[2], url }] })
@@ -16,7 +17,8 @@ const ballot = (file, i, changes = {}) => {
   const proposal = { ...proposalOf(registry, handOver("http://right.example"), 60), ...changes }
   return { ...approvalOf(proposal, pairs[i]), file, decisionState: progressOf(proposal, registry, false) }
 }
-const [a, b] = [ballot("a", 0), ballot("b", 1)]
+const a = ballot("a", 0)
+const b = ballot("b", 1)
 
 it("names each approval that does not count, and counts the others", () => {
   const bad = [

@@ -13,7 +13,8 @@ import { layerView } from "../../../src/chains/l1/view/ViewLayer.ts"
 import { commandsIn, entries, pairs, word } from "../deciding.ts"
 import { account, live } from "../deploying.ts"
 
-export const [prover, team] = [`0x${"11".repeat(20)}`, `0x${"22".repeat(20)}`]
+export const prover = `0x${"11".repeat(20)}`
+export const team = `0x${"22".repeat(20)}`
 export const fees = 10n ** 16n
 
 /** Blocks 1, 2, … with a checkpoint each. */
@@ -55,7 +56,8 @@ export const freshNode = (url, json) => {
   const deployment = Schema.decodeSync(JoinFile)(json)
   return Effect.gen(function*() {
     assert.isUndefined(yield* contractsCheck([url], deployment, deployment.rollup.parameters).look)
-    const [l1, view] = [yield* L1, yield* (yield* RollupView).present]
+    const l1 = yield* L1
+    const view = yield* (yield* RollupView).present
     assert.deepStrictEqual([view.differences, view.corrections], [[], 0])
     const snapshot = yield* l1.stateAt(view.block)
     assert.deepStrictEqual([snapshot.tip, snapshot.switchedOff], [view.tip, view.switchedOff])

@@ -40,7 +40,8 @@ describe("lignum deploy", () => {
       Effect.gen(function*() {
         const read = (name) => readFileSync(at(name), "utf8")
         const { registry } = yield* deploy
-        const [addresses, join] = [read("addresses.json"), read("join.json")]
+        const addresses = read("addresses.json")
+        const join = read("join.json")
         rmSync(at("addresses.json"))
         assert.include((yield* Effect.flip(deployRollup(at("rollup.json"), true))).message, registry)
         assert.isFalse(existsSync(at("addresses.json")))

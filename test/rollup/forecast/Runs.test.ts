@@ -15,7 +15,8 @@ import { leadWarnings } from "../../../src/rollup/deploy/MarketSummary.ts"
 import { reviewRuns } from "../../../src/rollup/forecast/Runs.ts"
 
 const settingOf = (chain, speed = {}) => configured(usualSetting(1), true, { ...sampleSpeed, ...speed }, chain)
-const [quiet, patient] = [chains["quiet, 1 h"].chain, chains["quiet, 12 h"].chain]
+const quiet = chains["quiet, 1 h"].chain
+const patient = chains["quiet, 12 h"].chain
 
 /** In minutes, and in million gas a day. */
 const figuresOf = (chain, speed) => {

@@ -86,7 +86,8 @@ describe("what the sequencers post and pay", () => {
         yield* registeredWhen((all) => all.at(-1)!.number >= 14n)
         yield* Fiber.interrupt(second)
         const newest = Number((yield* registeredWhen(() => true)).at(-1)!.number)
-        const [total, owed] = [yield* paid, yield* feesUpTo(newest)]
+        const total = yield* paid
+        const owed = yield* feesUpTo(newest)
         assert.isTrue(total >= owed, "what is registered is paid for")
         // The poster may have stopped within a burst. Then it has paid exactly up to that burst's last checkpoint.
         let due = owed

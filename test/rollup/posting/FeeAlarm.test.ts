@@ -10,7 +10,8 @@ it.effect("ProverFeesHigh counts the last 24 hours, also across a restart", () =
   Effect.gen(function*() {
     const fs = yield* FileSystem.FileSystem
     const feesFile = `${yield* fs.makeTempDirectoryScoped()}/prover-fees.json`
-    const [totals, told] = [yield* Queue.unbounded(), yield* Queue.unbounded()]
+    const totals = yield* Queue.unbounded()
+    const told = yield* Queue.unbounded()
     const recorder = { observe: (_, seen) => Queue.offer(told, seen?.fees ?? "off") }
     const start = Effect.forkChild(Effect.provideService(watchFees({ dailyLimit: 10n, feesFile }, zeroAddress, totals), Alarms, recorder))
     const read = (...paid) => Effect.forEach(paid, (total) => Effect.andThen(Queue.offer(totals, total), Queue.take(told)))

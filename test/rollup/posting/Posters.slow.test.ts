@@ -36,7 +36,8 @@ const deploy = Effect.gen(function*() {
   const numbers = new Map([[deployment.genesis, 0]])
   const nonce = (blockTag, { address } = rollup.account) => chain.getTransactionCount({ address, blockTag })
   const certify = (parent, number, pairs = validators) => {
-    const [hash, totalProverFees] = [toHex32(BigInt(number)), BigInt(number) * fee]
+    const hash = toHex32(BigInt(number))
+    const totalProverFees = BigInt(number) * fee
     const checkpoint = new Checkpoint({ parent, number, blockHash: hash, stateRoot: hash, totalProverFees, totalProverGas: 0n })
     numbers.set(checkpoint.id, number)
     const digest = checkpointDigest(certificateDomainOf(deployment), checkpoint.id)
@@ -155,7 +156,8 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
       const pools = [yield* privatePool(rig), yield* privatePool(rig)]
       const chains = [[1, 2], [3, 4]]
       const start = (index) => rig.start({ url: pools[index].url, waiting: rig.supply(chains[index]), replaceAfter: "2 seconds" })
-      const [, second] = [yield* start(0), yield* start(1)]
+      yield* start(0)
+      const second = yield* start(1)
       const first = yield* Effect.promise(() => rig.nonce("latest"))
       const include = async () => {
         const nonce = await rig.nonce("latest")
@@ -182,7 +184,8 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
   }
 
   test("one that has reached its cap by lost payments goes on registering, and pays with a later checkpoint", function*(rig) {
-    const [{ account }, blocks] = [rig.rollup, [1]]
+    const { account } = rig.rollup
+    const blocks = [1]
     const provider = yield* startHostileProvider(rig.rollup.url)
     let lost = 0
     provider.lie("eth_sendRawTransaction", async (_, ask) => {
@@ -201,7 +204,8 @@ layer(Layer.provideMerge(Layer.effect(Rig, deploy), services), { excludeTestServ
   })
 
   test("the loser of a race stands back, and takes over when the winner dies", function*(rig) {
-    const [pool, blocks] = [yield* privatePool(rig), [1]]
+    const pool = yield* privatePool(rig)
+    const blocks = [1]
     yield* rig.start({ ...noFund, url: pool.url, waiting: rig.supply([3]) })
     yield* until("the loser has offered", () => pool.offers.size === 2)
     const winner = yield* rig.start({ ...noFund, waiting: rig.supply(blocks) })

@@ -23,7 +23,8 @@ const leavePending = function*(committee, final, offeredAt = 1n) {
 const expectChain = function*({ chain: { final, fork } }, poster, last) {
   yield* poster.setPrice(1n)
   yield* wait(120)
-  const [batches, registered] = [batchesUpTo(final, fork), yield* poster.registered]
+  const batches = batchesUpTo(final, fork)
+  const registered = yield* poster.registered
   for (const { blockHash, number } of registered) assert.strictEqual(blockHash, batches[number]?.header.hash)
   assert.strictEqual(registered.at(-1)?.number ?? 0, last)
   assert.strictEqual(yield* poster.paid, batches[last].totals.fees)

@@ -12,9 +12,12 @@ const blockOf = (parent, mark) => ({
   raw: toRlp([[keccak256(parent), mark], []]),
   witness: { headers: [parent], state: [mark] }
 })
-const [final, sibling, cousin] = [blockOf("0xc0", "0x01"), blockOf("0xc0", "0x02"), blockOf("0xc1", "0x03")]
+const final = blockOf("0xc0", "0x01")
+const sibling = blockOf("0xc0", "0x02")
+const cousin = blockOf("0xc1", "0x03")
 
-const [witness, raw] = ["debug_executionWitness", "debug_getRawBlock"]
+const witness = "debug_executionWitness"
+const raw = "debug_getRawBlock"
 const takingHashes = {
   "geth 1.17.2": [witness, raw],
   "geth 1.17.1": [`${witness}ByHash`, raw],

@@ -34,7 +34,8 @@ const count = Effect.fnUntraced(function*(transactions, changes = {}, counters =
   return { usage, asked: [...new Set(asked)] }
 })
 
-const [each, whole] = ["debug_traceTransaction", "debug_traceBlockByHash"]
+const each = "debug_traceTransaction"
+const whole = "debug_traceBlockByHash"
 const refusing = (...methods) => Object.fromEntries(methods.map((method) => [method, () => down("request timed out")]))
 const few = [plain, costly, bulk(costly.accounts), bulk(plain.accounts)]
 const many = [...few, ...Array(5).fill(costly)]

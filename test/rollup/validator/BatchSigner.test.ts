@@ -13,7 +13,8 @@ import { batchesUpTo, checkpointOf, root, rules } from "./model.ts"
 
 const [key, other] = validatorKeys("guards", 2)
 const signatory = { chainId: 1n, registry: zeroAddress, publicKey: key.publicKey }
-const [batches, forked] = [batchesUpTo(2), batchesUpTo(2, 1)]
+const batches = batchesUpTo(2)
+const forked = batchesUpTo(2, 1)
 const [checkpoint, rival] = [batches, forked].map((all) => checkpointOf(root, all[2]))
 
 /** Stand-ins for all parts of a signer that would sign batch 2. A test breaks one. */

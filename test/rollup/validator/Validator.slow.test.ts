@@ -65,7 +65,8 @@ live("a source says what is wrong with its node, and works again afterwards", ({
 live("a chain behind a command gets checkpoints, and a mirror has the same ledger", ({ at, configuration, configure, url: l1 }) =>
   Effect.gen(function*() {
     const { command: source, set } = chainIn(at)
-    const [[port], pair] = [yield* freePorts(1), yield* provideValidatorKey(at("validator.key"))]
+    const [port] = yield* freePorts(1)
+    const pair = yield* provideValidatorKey(at("validator.key"))
     const validators = [{ publicKey: pair.publicKey, possession: provePossession(pair), url: `http://127.0.0.1:${port}` }]
     writeStandIn(at("keys"))
     const file = { genesis: undefined, ledger: undefined, source: { kind: "command" }, validators, proofSystems: [{ keys: "keys" }] }

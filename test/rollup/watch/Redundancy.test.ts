@@ -24,7 +24,8 @@ it("RW-4: watch shows the share of updates with a redundant proof, and the age o
 })
 
 it("tells no redundant proof from no knowledge", () => {
-  const [without, unknown] = [statusOf({ shown: [update(1, -8)] }), statusOf({ shown: [] })]
+  const without = statusOf({ shown: [update(1, -8)] })
+  const unknown = statusOf({ shown: [] })
   expect([metricsOf(without), metricsOf(unknown)]).toEqual([[0, null], [null, null]])
   expect(lineOf(without)).toMatch(/0 %.*for 0 of 1 update in the last 8 h$/)
   expect(lineOf(unknown)).toMatch(/unknown/)

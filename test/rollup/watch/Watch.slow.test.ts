@@ -111,7 +111,8 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
   })
 
   it("makes watch unready, but not a validator, whose routes are public and show no secret", async () => {
-    const [watch, validator] = [await serve("watch", rollup.l1), await serve("validator", rollup.l1)]
+    const watch = await serve("watch", rollup.l1)
+    const validator = await serve("validator", rollup.l1)
     for (const each of [watch, validator]) await expect.poll(() => each.text("/status"), patiently).toContain("RevertNear")
     expect(await watch.text("/readyz")).toContain("anyone can revert")
     const statuses = (...request) => Promise.all([watch, validator].map(async ({ get }) => (await get(...request)).status))
@@ -178,7 +179,8 @@ describe("a rollup without a ledger", { retry: 0 }, () => {
   })
 
   it("follows the paying account in join.json, and asks for no ether for a former one", async () => {
-    const [file, former] = [`${rollup.file}.rotated`, `0x${"12".repeat(20)}`]
+    const file = `${rollup.file}.rotated`
+    const former = `0x${"12".repeat(20)}`
     const name = (payer) => writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(rollup.file, "utf8")), payer }))
     name(former)
     const join = await run(readJoinFile(file))

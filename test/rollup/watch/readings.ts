@@ -8,7 +8,9 @@ import { activeAlarm } from "../../../src/platform/monitor/Health.ts"
 import { conditionsOf, verdictOf } from "../../../src/rollup/watch/RollupConditions.ts"
 import { summarize } from "../../../src/rollup/watch/Summary.ts"
 
-export const [hour, start, eth] = [3_600_000, 1_800_000_000_000, 10n ** 18n]
+export const hour = 3_600_000
+export const start = 1_800_000_000_000
+export const eth = 10n ** 18n
 export const [alice, bob, payer] = ["11", "22", "99"].map((byte) => `0x${byte.repeat(20)}`)
 
 export const config = {

@@ -29,7 +29,8 @@ describe("the test network", () => {
     Effect.gen(function*() {
       const before = networkInterfaces()
       const { addHost } = yield* openInternet
-      const [server, home] = [yield* addHost(), yield* addHost({ kind: "behind NAT" })]
+      const server = yield* addHost()
+      const home = yield* addHost({ kind: "behind NAT" })
       yield* Effect.forEach([server, home], startWebServer)
       assert.notStrictEqual(home.seenAs, home.address)
       assert.strictEqual(yield* exchange(yield* home.reach(80, server.address)), home.seenAs)
@@ -42,7 +43,8 @@ describe("the test network", () => {
   it.live("delays, limits, counts and silences a line", () =>
     Effect.gen(function*() {
       const { addHost } = yield* openInternet
-      const [server, home] = [yield* addHost(), yield* addHost({ uplink: 1, downlink: 2, delay: 20 })]
+      const server = yield* addHost()
+      const home = yield* addHost({ uplink: 1, downlink: 2, delay: 20 })
       yield* startWebServer(server)
       const port = yield* home.reach(80, server.address)
       assert.isAbove(yield* millisOf(exchange(port, { up: 62_500 })), 450)
@@ -61,7 +63,8 @@ describe("the test network", () => {
   it.live("loses packets, which TCP sends again", () =>
     Effect.gen(function*() {
       const { addHost } = yield* openInternet
-      const [server, home] = [yield* addHost(), yield* addHost({ uplink: 10, loss: 0.05 })]
+      const server = yield* addHost()
+      const home = yield* addHost({ uplink: 10, loss: 0.05 })
       yield* startWebServer(server)
       yield* exchange(yield* home.reach(80, server.address), { up: 500_000 })
       assert.match(yield* home.run("nstat --ignore --noupdate TcpRetransSegs"), /TcpRetransSegs +[1-9]/)

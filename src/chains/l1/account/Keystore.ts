@@ -115,7 +115,8 @@ const usual = { n: 2 ** 18, r: 8, p: 1, dklen: 32 } as const
 
 /** Encrypts a private key. Returns the text of its file. */
 export const encryptKey = Effect.fnUntraced(function*(key: Redacted.Redacted<`0x${string}`>, password: Redacted.Redacted<string>) {
-  const [salt, iv] = [randomBytes(32), randomBytes(16)]
+  const salt = randomBytes(32)
+  const iv = randomBytes(16)
   const kdfparams = { ...usual, salt: salt.toString("hex") }
   const stretched = yield* Effect.promise(() => stretchByScrypt(kdfparams, Redacted.value(password)))
   const ciphertext = createCipheriv("aes-128-ctr", stretched.subarray(0, 16), iv).update(fromHex(Redacted.value(key).slice(2)))

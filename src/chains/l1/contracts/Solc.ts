@@ -10,7 +10,8 @@ const require = createRequire(import.meta.url)
  * Without the cache, these lookups take more than a quarter of a compilation.
  */
 const cacheEntries = (table: WebAssembly.Table): void => {
-  const [get, set] = [table.get.bind(table), table.set.bind(table)]
+  const get = table.get.bind(table)
+  const set = table.set.bind(table)
   const entries = Array.from<unknown>({ length: table.length })
   table.get = (index: number) => entries[index] ??= get(index)
   table.set = (index: number, entry: unknown) => {

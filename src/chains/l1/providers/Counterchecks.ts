@@ -13,7 +13,8 @@ import { blocksOf, type Failure, type FailureCause, isEmpty, keptStates, neededS
 
 /** The same request about one block. */
 const about = (request: RpcRequest, number: number): RpcRequest => {
-  const [{ method }, params] = [request, paramsOf(request)]
+  const { method } = request
+  const params = paramsOf(request)
   const block = `0x${number.toString(16)}`
   if (method === "eth_getLogs") return { method, params: [{ ...Object(params[0]), fromBlock: block, toBlock: block }] }
   return { method, params: params.with(method === "eth_getStorageAt" ? 2 : 1, block) }

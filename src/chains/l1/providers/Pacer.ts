@@ -47,7 +47,8 @@ export class Pacer {
   run<A>(attempt: Effect.Effect<A>, { isTooSoon, patience }: Pacing<A>): Effect.Effect<A> {
     return Effect.gen({ self: this }, function*() {
       // The time in the queue does not count, because a long queue is no fault of the provider.
-      for (let [refusals, waited] = [0, 0];; refusals++) {
+      let waited = 0
+      for (let refusals = 0;; refusals++) {
         const silence = silences[refusals] ?? longestGap
         yield* this.#awaitTurn(silence, patience)
         const outcome = yield* attempt

@@ -52,7 +52,8 @@ export class PollPace {
   #keepsRhythm({ number, timestamp }: L1Block, now: number): boolean {
     if (this.#last === undefined) return false
     const { block, seenAt } = this.#last
-    const [blocks, passed] = [number - block.number, 1_000 * Number(timestamp - block.timestamp)]
+    const blocks = number - block.number
+    const passed = 1_000 * Number(timestamp - block.timestamp)
     const offBeat = Math.abs(passed - slot * Math.round(passed / slot))
     const fitsSlots = blocks > 0 && passed >= blocks * (slot - 1_000) && offBeat <= 1_000
     return fitsSlots && Math.abs(now - seenAt - passed) < slot / 2

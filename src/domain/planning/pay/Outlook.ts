@@ -174,7 +174,8 @@ export const earnedIn = ({ earnings }: Pick<Day, "earnings">): bigint => Object.
 
 /** The lowest price that has a property which all higher ones have, too. */
 const lowestPrice = (holds: (price: bigint) => boolean): bigint => {
-  let [low, high]: [bigint, bigint] = [0n, highestPrice]
+  let low = 0n
+  let high: bigint = highestPrice
   while (low < high) {
     const middle = (low + high) / 2n
     if (holds(middle)) high = middle

@@ -145,6 +145,7 @@ export interface Work {
  */
 export const goesOn = (atom: Atom, first: Work, second: Work, grace: number): boolean => {
   const rank = ({ prover, since }: Work) => since - grace * draw(hash(prover), placeOf(atom))
-  const [a, b] = [rank(first), rank(second)]
+  const a = rank(first)
+  const b = rank(second)
   return a === b ? first.prover < second.prover : a < b
 }

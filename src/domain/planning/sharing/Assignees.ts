@@ -14,7 +14,8 @@ export interface WaitingBlock {
 }
 
 /** A doubted assignee has this part of the target lag, and at least the time of so many of this node's proofs. */
-const [partInDoubt, proofsInDoubt] = [0.1, 3]
+const partInDoubt = 0.1
+const proofsInDoubt = 3
 
 const placesOf = ({ among, order }: Assignment): string => `${among} ${order.slice(0, among).join()}`
 

@@ -25,7 +25,8 @@ export class Participations {
   /** The provers that prove nothing now. Times are seconds. */
   standingBack(oldestSince: number, second: number): ReadonlyArray<Prover> {
     if (this.#participations.size === 0) return []
-    const standsBack = (participation: Participation): boolean => standsBackUntil(participation, 1_000 * oldestSince, this.#longestWait, 1_000 * second) !== undefined
+    const standsBack = (participation: Participation): boolean =>
+      standsBackUntil(participation, 1_000 * oldestSince, this.#longestWait, 1_000 * second) !== undefined
     return [...this.#participations].flatMap(([prover, participation]) => standsBack(participation) ? [prover] : [])
   }
 

@@ -160,7 +160,8 @@ export class Prover {
   claim(): void {
     const { second, state: { vault } } = this.#chain
     const { claimAtLeast = usualClaim } = this.group.settling
-    const [{ credit }, cost] = [accountOf(vault, this.address), this.#chain.costOf(claimGas)]
+    const { credit } = accountOf(vault, this.address)
+    const cost = this.#chain.costOf(claimGas)
     const worth = claimWorth(credit, { claimAtLeast, claimGasShare: usualClaimGasShare }, undefined)
     if (worth === undefined || cost > worth) return
     this.#chain.call({ _tag: "Claim", sender: this.address, at: this.#chain.at, account: this.address, refused: false })

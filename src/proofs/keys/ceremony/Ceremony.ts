@@ -169,7 +169,8 @@ const advance = Effect.fnUntraced(function*(
 ) {
   const progress = countSteps(examination + 3, onProgress)
   const scratch = yield* scratchBeside(output)
-  const [before, after] = [yield* newFolder(scratch, "before"), yield* newFolder(scratch, "after")]
+  const before = yield* newFolder(scratch, "before")
+  const after = yield* newFolder(scratch, "after")
   const { record } = yield* examine({ circuit, file, folder: before, ptau, progress })
   const extended = Effect.fnUntraced(function*(circuit: CircuitName) {
     const title = `${circuit}: ${name}`
@@ -200,7 +201,8 @@ export const contribute = Effect.fn("Ceremony.contribute")(
     { entropy, name, statement, ...options }: ContributeOptions
   ): Effect.fn.Return<CeremonyRecord, CeremonyError, Scope.Scope> {
     yield* expectTurn(options.file, ({ ceremony }) => {
-      const [next, own] = [nextContributor(ceremony), ceremony.contributors.find((each) => each.name === name)]
+      const next = nextContributor(ceremony)
+      const own = ceremony.contributors.find((each) => each.name === name)
       if (next === name) return undefined
       if (own === undefined)
         return [`${name} is not among its contributors`, `Give one of these names: ${ceremony.contributors.map((each) => each.name).join(", ")}.`]

@@ -100,7 +100,8 @@ export class Search {
 
   /** Returns the next step, and notes that it is taken. */
   next(now: number): Step {
-    const [senders, [queued]] = [this.#in("sending"), this.#in("queued")]
+    const senders = this.#in("sending")
+    const [queued] = this.#in("queued")
     if (queued !== undefined && senders.some((sender) => isOnTime(sender, now))) {
       this.#enter(queued, "unasked", now)
       return { kind: "withdraw", peer: queued.peer }

@@ -10,7 +10,8 @@ import { PeerId } from "../ProofGossip.ts"
 import type { Reception } from "../Reception.ts"
 
 /** Limits for connections in their handshake, in total and per network. An honest handshake takes a few round trips. */
-const [mostPending, mostPendingOfNetwork] = [64, 8]
+const mostPending = 64
+const mostPendingOfNetwork = 8
 
 /** How long a new connection keeps its place, in milliseconds. In that time the peer can earn merit. */
 const probation = 30_000

@@ -40,7 +40,9 @@ export const watchProfit = Effect.fnUntraced(function*(
   show: (profit: Profit) => Effect.Effect<void>
 ): Effect.fn.Return<void, never, L1 | Outbox | RollupView | Store> {
   const { account, registry, sender } = yield* L1
-  const [outbox, view, store] = [yield* Outbox, yield* RollupView, yield* Store]
+  const outbox = yield* Outbox
+  const view = yield* RollupView
+  const store = yield* Store
   const totalsOf = (seen: Rollup): Totals => {
     const { claimed, credited } = seen.own
     return { owner: `${registry} ${account} ${sender}`, snapshotAt: exactSince(seen) ?? null, credited, claimed }

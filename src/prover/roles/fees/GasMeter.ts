@@ -8,7 +8,8 @@ import type { SettlementGas } from "../../../domain/fees/Quote.ts"
 import { uptime } from "../../../platform/time/Uptime.ts"
 
 /** How long a measurement is used, in milliseconds. The time doubles, because a new rollup soon has its first samples. */
-const [firstAge, longestAge] = [5_000, 10 * 60_000]
+const firstAge = 5_000
+const longestAge = 10 * 60_000
 
 /** How long a quote waits for a measurement. A slower one serves the next quote. */
 const quoteWaits = "1 second"

@@ -26,7 +26,8 @@ const readSpendings = Effect.fnUntraced(function*({ store }: Sender, now: number
 export const readAccount = Effect.fnUntraced(function*(sender: Sender): Effect.fn.Return<AccountFacts, L1Unavailable> {
   const { l1: { balance, gasMarket, nextNonce, pendingNonce }, memory, view } = sender
   const { block } = yield* view.present
-  const [now, at] = [yield* Clock.currentTimeMillis, yield* uptime]
+  const now = yield* Clock.currentTimeMillis
+  const at = yield* uptime
   const read = yield* Effect.all(
     { balance, market: gasMarket, nextNonce, pendingNonce, spendings: readSpendings(sender, now), retriedAt: lastRetry(sender.store) },
     { concurrency: "unbounded" }

@@ -20,7 +20,8 @@ import { ProofSystem } from "../../../proofs/ProofSystem.ts"
 import { Purchases } from "../../store/Purchases.ts"
 
 /** In seconds of L1's time: how long L1's answer about the race is used, and how long before the race's end not. */
-const [lifetime, margin] = [120n, 60n]
+const lifetime = 120n
+const margin = 60n
 
 /** Everything in the view on which the end of the race depends. */
 const causesOf = ({ beyond, generation, predecessors, switchedOff, tip, updatedAt }: Rollup): string =>

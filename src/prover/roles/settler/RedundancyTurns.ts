@@ -69,7 +69,8 @@ const transitionOf = Effect.fnUntraced(function*({ from, opened, system, to }: R
   const [first, ...rest] = headers.map(({ hash: blockHash, proverFees, proverGasUsed: proverGas }, i) =>
     new Leaf({ blockHash, prover: opened.provers[i]!, proverFees, proverGas })
   )
-  const [{ holder, shares }, settledAt] = [opened, opened.closesAt - BigInt(window)]
+  const { holder, shares } = opened
+  const settledAt = opened.closesAt - BigInt(window)
   return new Transition({ from, system, leaves: [first!, ...rest], shares, holder, settledAt })
 })
 
@@ -129,7 +130,9 @@ export class RedundancyTurns {
 
   /** Looks once in each `tick` while a turn is unfinished, and otherwise with each new block of L1. */
   readonly run = Effect.fnUntraced(function*(this: RedundancyTurns, tick: Duration.Input) {
-    const [rollup, wakeup, orObstacle] = [yield* RollupView, new Wakeup(), makeOrObstacle("make its redundant proof")]
+    const rollup = yield* RollupView
+    const wakeup = new Wakeup()
+    const orObstacle = makeOrObstacle("make its redundant proof")
     let shown: OpenTurn | undefined
     yield* runLoops({ "hear L1 for redundant proofs": wakeup.follow(rollup.changes) })
     return yield* wakeup.loop(Effect.gen({ self: this }, function*() {
@@ -163,7 +166,9 @@ export class RedundancyTurns {
 
   readonly #use = Effect.fnUntraced(function*(this: RedundancyTurns, turn: OpenTurn, timestamp: bigint) {
     // 1. Is there anything left to do?
-    const [{ blocks, opened: { closesAt }, to }, l1, systems] = [turn, yield* L1, yield* allSystems]
+    const { blocks, opened: { closesAt }, to } = turn
+    const l1 = yield* L1
+    const systems = yield* allSystems
     if (timestamp >= closesAt) return { _tag: "WindowClosed", ...blocks } as const
     const isOther = ({ id }: ProofSystem["Service"]): boolean => systemIdOf(l1, id) !== turn.system
     const same = this.#parameters.crossSystemRedundancy ? [] : systems.filter((each) => !isOther(each))
@@ -231,7 +236,9 @@ export class RedundancyTurns {
     system: ProofSystem["Service"],
     pieces: ReadonlyArray<Proof>
   ) {
-    const [{ blocks, opened: { closesAt, holder }, to }, l1, pool] = [turn, yield* L1, yield* ProverPool]
+    const { blocks, opened: { closesAt, holder }, to } = turn
+    const l1 = yield* L1
+    const pool = yield* ProverPool
     const proof = yield* pool.merge({ parts: [pieces[0]!, ...pieces.slice(1)], worth: turn.prize!.most })
     const provers = proof.statement.leaves.map(({ prover }) => prover)
     const about = { transition, system: systemIdOf(l1, system.id), provers, mergers: system.mergersOf(proof) }

@@ -35,7 +35,8 @@ const parameters = new ProtocolParameters({
 })
 
 function* life({ alarms, awaitEvent, call, deployment, makeProver, providerFor, sent, skipDay, startPoster, startValidator }) {
-  const [first, second] = [yield* makeProver(0), yield* makeProver(1)]
+  const first = yield* makeProver(0)
+  const second = yield* makeProver(1)
   const { address } = first.account
   const updates = () => [...new Set(sent)].map((raw) => parseTransaction(raw)).filter(({ data = "" }) => data.length > 1_000)
   /** Waits for the next update, and prices it out of L1's blocks. */

@@ -121,7 +121,8 @@ const makeRollup = Effect.fnUntraced(function*(seed: string, profile: Profile, p
   /** Each alarm that any program has had. */
   const alarms = new Set<string>()
   /** The transactions that have reached anvil, and the methods with their block tags. */
-  const [sent, asked] = [[], new Set<string>()]
+  const sent = []
+  const asked = new Set<string>()
   const noting = (body) => {
     const { method, params = [] } = body
     if (method === "eth_sendRawTransaction") sent.push(params[0])

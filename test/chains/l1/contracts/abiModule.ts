@@ -27,7 +27,8 @@ const constantOf = ([name, { abi }]) => {
 }
 
 export const abiModule = (contracts) => `/**
- * ABIs of the L1 contracts as typed constants for viem. Do not edit: \`npx vitest run test/chains/l1/contracts/Abi.test.ts -u\` writes this file.
+ * ABIs of the L1 contracts as typed constants for viem. Do not edit:
+ * \`npx vitest run test/chains/l1/contracts/Abi.test.ts -u\` writes this file.
  */
 import { parseAbi } from "viem"
 
@@ -36,7 +37,12 @@ export { creditKinds, reserves } from "../../../domain/contracts/Rewards.ts"
 ${Object.entries(contracts).map(constantOf).join("\n\n")}
 
 /** All errors that a call to \`StateUpdate\` can return: its own, its verifiers' and its vault's. */
-export const settlementErrorsAbi = [...stateUpdateAbi, ...groth16BatchVerifierAbi, ...ultraHonkVerifierAbi, ...rewardVaultAbi].filter(
+export const settlementErrorsAbi = [
+  ...stateUpdateAbi,
+  ...groth16BatchVerifierAbi,
+  ...ultraHonkVerifierAbi,
+  ...rewardVaultAbi
+].filter(
   (item) => item.type === "error"
 )
 `

@@ -97,7 +97,8 @@ describe("of three providers", () => {
           Effect.fnUntraced(function*(faulty) {
             const providers = yield* scene(chain, chain, chain)
             assert.isTrue(yield* round(providers, 0))
-            const [began, head] = [yield* Clock.currentTimeMillis, yield* height]
+            const began = yield* Clock.currentTimeMillis
+            const head = yield* height
             for (const i of faulty) providers.asked[i] = fault.of(chain, head)
             let resumedAt = Infinity
             for (let slot = 0; slot < 20; slot++) {
@@ -394,7 +395,8 @@ describe("an answer with ten thousand logs", () => {
   })
 
   it("is checked while other fibers run", async () => {
-    let [checked, most] = [new Set<number>(), 0]
+    let checked = new Set<number>()
+    let most = 0
     const step = (work: () => void) => {
       checked = new Set()
       work()

@@ -239,7 +239,8 @@ describe("a block whose logs no provider returns", () => {
   /** Refuses the logs of the listed blocks. */
   const crowd = (blocks, { alsoScarce = false } = {}) => (request) => {
     if (request.method !== "eth_getLogs") return undefined
-    const [{ from, to }, { kinds }] = [blocksOf(request), request.params[0]]
+    const { from, to } = blocksOf(request)
+    const { kinds } = request.params[0]
     const isScarce = kinds?.every((kind) => scarceKinds.includes(kind))
     return blocks.some((block) => block >= from && block <= to) && (alsoScarce || !isScarce) ? tooMany : undefined
   }
@@ -323,7 +324,8 @@ describe("a block whose logs no provider returns", () => {
 })
 
 test("the only provider hides its logs for three hours: the view stores nothing false, and then goes on", function*() {
-  const [faults, file] = [[], {}]
+  const faults = []
+  const file = {}
   // With a ledger, the view would go on sooner, from a snapshot.
   const start = Effect.updateContext(startView([faults], file), Context.omit(LedgerSource))
   const { assertTrue, named } = yield* start

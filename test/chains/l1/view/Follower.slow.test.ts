@@ -60,7 +60,8 @@ describe("a follower of a chain that takes blocks back", () => {
   it.live("forgets what was taken back, goes on from the fork, and hears it again when it comes again", () =>
     Effect.gen(function*() {
       const { folded, heard, world } = yield* scene()
-      const [two, four] = [behind(first, 2), behind(behind(first, 2), 4)]
+      const two = behind(first, 2)
+      const four = behind(behind(first, 2), 4)
       yield* register(world, two)
       yield* register(world, four)
       assert.deepStrictEqual(yield* heard, [0, 2, 4])

@@ -9,7 +9,8 @@ import { CeremonyRecord, nextContributor, proceedingsFault } from "../../../../s
 import type { Decoder } from "../Decoder.ts"
 import { print } from "../Json.ts"
 
-const [hash, contribution] = ["5".repeat(64), { name: "Ada", hash: "7".repeat(128) }]
+const hash = "5".repeat(64)
+const contribution = { name: "Ada", hash: "7".repeat(128) }
 const circuit = { r1csSha256: hash, contributions: [contribution], provingKey: { bytes: 1_000, sha256: hash } }
 
 const record = Schema.encodeSync(Schema.toCodecJson(CeremonyRecord))({

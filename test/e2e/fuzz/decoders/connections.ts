@@ -56,7 +56,8 @@ export const makeConnections = () => {
     let toServer = Deferred.makeUnsafe<Frames>()
     const socket = Socket.make({
       reader: Effect.gen(function*() {
-        const [up, down] = [yield* frames, yield* frames]
+        const up = yield* frames
+        const down = yield* frames
         const handler = yield* Deferred.await(handlerOf(service))
         const end = Socket.make({ reader: readerOf(up), writer: writerTo(Effect.succeed(down)) })
         yield* Effect.forkScoped(Effect.andThen(Effect.exit(Effect.scoped(handler(limitMessages(end, "a client")))), Queue.fail(down, closed)))
@@ -78,7 +79,8 @@ export const makeConnections = () => {
     transport: RoleTransport.of({ serve, connect }),
     /** Sends a service what a client would not, gives it a moment, and hangs up. Answers what it said. */
     say: Effect.fnUntraced(function*(service: ServiceName, bytes: Uint8Array) {
-      const [up, down] = [yield* frames, yield* frames]
+      const up = yield* frames
+      const down = yield* frames
       const handler = yield* Deferred.await(handlerOf(service))
       yield* Queue.offer(up, bytes)
       const socket = Socket.make({ reader: readerOf(up), writer: writerTo(Effect.succeed(down)) })

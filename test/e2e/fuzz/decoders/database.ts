@@ -153,7 +153,8 @@ export const jobRow: Decoder = {
     const built = yield* Layer.build(SqlJobs.layer.pipe(Layer.provide(anyOutput), Layer.provideMerge(newDatabase)))
     const jobs = Context.get(built, Jobs)
     const { sql } = Context.get(built, Database)
-    const [done, ready] = [spec("done"), spec("ready")]
+    const done = spec("done")
+    const ready = spec("ready")
     const host = yield* jobs.host({ name: "a", can })
     yield* jobs.submit([done, ready])
     for (const lease of yield* host.take(1)) yield* Effect.orDie(host.done(lease, bytesOf("output")))

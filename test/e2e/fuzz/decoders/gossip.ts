@@ -27,7 +27,8 @@ const startListener = Effect.gen(function*() {
     askForFile: () => Effect.succeed(new Uint8Array()),
     cutOff: () => undefined
   })
-  const [judging, serving] = [yield* Deferred.make<Judge>(), yield* Deferred.make<Answer>()]
+  const judging = yield* Deferred.make<Judge>()
+  const serving = yield* Deferred.make<Answer>()
   /** A defect of a judge, which the network may take for a verdict. */
   let defect: Cause.Cause<never> | undefined
   const watched = (judge: Judge): Judge => (message, from, fetchFile) =>

@@ -62,7 +62,8 @@ const missingNonce: Scenario = Effect.fnUntraced(function*(stage) {
 
 /** Takes the node's last transaction back. */
 const takeBack = Effect.fnUntraced(function*(stage: Stage) {
-  const [{ block, hash }, head] = [(yield* stage.mined).at(-1)!, yield* stage.chain.head]
+  const { block, hash } = (yield* stage.mined).at(-1)!
+  const head = yield* stage.chain.head
   yield* stage.chain.reorg(head.number - block + 1, (mined) => mined.hash !== hash)
 })
 

@@ -26,7 +26,8 @@ export const joinAs = Effect.fnUntraced(function*(
   has: Array<Proof> = []
 ): Effect.fn.Return<Peer, never, MemoryNetwork | Scope.Scope> {
   const gossip = yield* (yield* MemoryNetwork).join(name)
-  const [heard, requests]: [Array<GossipMessage>, Array<number>] = [[], []]
+  const heard: Array<GossipMessage> = []
+  const requests: Array<number> = []
   yield* Effect.forkScoped(gossip.receive((message) => Effect.as(Effect.sync(() => heard.push(message)), "ignore")))
   yield* Effect.forkScoped(gossip.serve((request) =>
     Effect.sync(() => {

@@ -125,7 +125,8 @@ const explainedRefusal: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.during(170, "it does not cancel", () => stage.signed("nothing").length === 0)
   for (const [at, rest] of [300, 600].entries()) {
     yield* signs(stage, "nothing", at + 1, 300)
-    const [since, updates] = [stage.now, stage.signed("update").length]
+    const since = stage.now
+    const updates = stage.signed("update").length
     yield* signs(stage, "update", updates + 1, 2 * rest)
     stage.between("its rest after a refusal", stage.now - since, rest - 5, rest + 15)
   }

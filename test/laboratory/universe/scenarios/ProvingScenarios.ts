@@ -75,7 +75,8 @@ const leftOverJobs: Scenario = Effect.fnUntraced(function*(stage) {
   yield* stage.settles(2)
   yield* node.stop
   yield* stage.makeBlocks(1)
-  const [system, job] = [systemOf(stage), yield* ownJob(stage, 3)]
+  const system = systemOf(stage)
+  const job = yield* ownJob(stage, 3)
   const ofBlock = (number: number, prover = account) => {
     const block = new BlockRef({ number: BlockNumber.make(number), hash: BlockHash.make(toHex32(7n)) })
     return waiting(job, blockJobId(block, prover, system.id))
@@ -87,7 +88,8 @@ const leftOverJobs: Scenario = Effect.fnUntraced(function*(stage) {
     "with other keys": new JobSpec({ ...ofBlock(8), requires: { ...job.requires, proofSystem: "another" } }),
     "that merges settled blocks": waiting(yield* mergeJob(system, parts, [], account))
   }
-  const [ofTurn, ofFuture] = [ofBlock(1), ofBlock(7)]
+  const ofTurn = ofBlock(1)
+  const ofFuture = ofBlock(7)
   yield* jobs.submit([...Object.values(useless), ofTurn, ofFuture])
   stage.allow("JobsStuck")
   yield* node.start
@@ -107,7 +109,8 @@ const overtakenWork: Scenario = Effect.fnUntraced(function*(stage) {
   yield* node.start
   yield* stage.makeBlocks(2)
   yield* worksOn(stage, 5, "block 1")
-  const [first, second] = [yield* foreignProof(stage, 1), yield* foreignProof(stage, 2)]
+  const first = yield* foreignProof(stage, 1)
+  const second = yield* foreignProof(stage, 2)
   const merged = yield* systemOf(stage).merge(first, second, simulatedAccount(1), () => Effect.void)
   yield* peer.send(first)
   yield* worksOn(stage, 2, "block 2")

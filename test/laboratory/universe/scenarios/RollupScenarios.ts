@@ -31,7 +31,8 @@ const vaultDiffers = (): Episode => ({
 /** The node's books expect credit for a stranger, which L1 does not pay (RW-7). */
 const creditDiffers = (stage: Stage): Episode => {
   const sql = stage.sql
-  const [own, other] = [`"account":"${stage.node.operator.account}"`, `"account":"${stranger}"`]
+  const own = `"account":"${stage.node.operator.account}"`
+  const other = `"account":"${stranger}"`
   const swap = (from: string, to: string) => sql`UPDATE expected_credits SET body = replace(body, ${from}, ${to})
     WHERE hash IN (SELECT hash FROM outgoing WHERE state = 'pending' OR ${from === other})`
   const tamper = Effect.forkScoped(Effect.repeat(Effect.orDie(swap(own, other)), Schedule.spaced("5 seconds")))

@@ -47,7 +47,8 @@ const watchedUpdate: Scenario = Effect.fnUntraced(function*(stage) {
   const said = steps(statuses.map(({ activity }) => explainActivity(activity))).join("\n")
   const story = /assembling blocks 1 to 2.*waiting for the receipt of the update to block 2.* L1 blocks deep/s
   stage.says("what the settler says", said, story)
-  const [end, checkpoint] = [yield* stage.header(2), yield* stage.header(3)]
+  const end = yield* stage.header(2)
+  const checkpoint = yield* stage.header(3)
   const ancestry = yield* node.operator.store.ancestry(end.hash, checkpoint.hash)
   stage.same("the stored ancestry", ancestry._tag, "Some")
   const busy = pools.filter(({ running }) => running.length > 0)
@@ -78,7 +79,8 @@ const overtakenUpdate: Scenario = Effect.fnUntraced(function*(stage) {
 })
 
 const knowsTurn = Effect.fnUntraced(function*(stage: Stage) {
-  const [{ turn }, { timestamp }] = [yield* statusOf(stage), yield* stage.chain.head]
+  const { turn } = yield* statusOf(stage)
+  const { timestamp } = yield* stage.chain.head
   return turn !== null && (turn.endsAt === null || turn.endsAt + 12n >= timestamp)
 })
 

@@ -34,7 +34,8 @@ const emptyAccount = ({ chain, node: { operator: { account, line } } }: Stage): 
 /** The books have a transaction that took the whole gross budget, and leaves it after five minutes. */
 const spentBudget = (stage: Stage): Episode => ({
   fault: Effect.flatMap(Clock.currentTimeMillis, (now) => {
-    const [cost, at] = [String(grossBudgetOf(stage.node.settings)), Math.floor(now) - (24 * 60 - 5) * 60_000]
+    const cost = String(grossBudgetOf(stage.node.settings))
+    const at = Math.floor(now) - (24 * 60 - 5) * 60_000
     return Effect.orDie(stage.sql`INSERT INTO spendings VALUES (-1, 'flag', 'done', ${cost}, ${at})`)
   }),
   alarms: ["BudgetSpent"],
@@ -77,7 +78,8 @@ const priceRise = (stage: Stage): Episode => ({
 const nonceTaken = (stage: Stage): Episode => {
   let taken: number | undefined
   const outbid = ({ maxFeePerGas, nonce, sender }: ModelTransaction) => {
-    const [call, fee] = [{ kind: "fund", amount: Wei.make(1n) } as const, 2n * maxFeePerGas]
+    const call = { kind: "fund", amount: Wei.make(1n) } as const
+    const fee = 2n * maxFeePerGas
     const fields = { sender, nonce, call, gas: modelGas(call), maxFeePerGas: fee, maxPriorityFeePerGas: fee }
     taken = nonce
     return Effect.orDie(stage.chain.send(rawOf(new ModelTransaction(fields))))

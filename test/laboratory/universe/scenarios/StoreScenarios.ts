@@ -147,7 +147,8 @@ const damagedRows: Scenario = Effect.fnUntraced(function*(stage) {
 /** A second process repeats the writes of the first, or contradicts them. */
 const writtenTwice: Scenario = Effect.fnUntraced(function*(stage) {
   const { store } = stage.node.operator
-  const [first, second] = [transaction(1, "first", 0), transaction(2, "second", 0)]
+  const first = transaction(1, "first", 0)
+  const second = transaction(2, "second", 0)
   const put = (outgoing: Outgoing) => store.putOutgoing(outgoing, [credit])
   stage.same("the same transaction twice", [yield* put(first), yield* put(first)], [true, true])
   yield* store.settleOutgoing(first.id, "abandoned", { outcome: "foreign", cost: 9n })

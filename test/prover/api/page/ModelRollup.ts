@@ -199,7 +199,8 @@ export class ModelRollup {
     return this.#fresh.flatMap(({ from, to }) => {
       const width = to - from
       const start = from - from % (2 * width)
-      const [left, right] = [this.#proofs.get(`${start}-${start + width}`), this.#proofs.get(`${start + width}-${start + 2 * width}`)]
+      const left = this.#proofs.get(`${start}-${start + width}`)
+      const right = this.#proofs.get(`${start + width}-${start + 2 * width}`)
       const isNew = width < 8 && !this.#proofs.has(`${start}-${start + 2 * width}`)
       return isNew && left !== undefined && right !== undefined ? [this.#add(start, start + 2 * width, [...left.provers, ...right.provers])] : []
     })
@@ -254,7 +255,8 @@ export class ModelRollup {
   }
 
   #work(): Change {
-    const [own, others] = [this.#growing.filter(({ prover }) => prover === 0), this.#growing.filter(({ prover }) => prover > 0)]
+    const own = this.#growing.filter(({ prover }) => prover === 0)
+    const others = this.#growing.filter(({ prover }) => prover > 0)
     const stages = ["witness", "step 3 of 7", "step 5 of 7", "step 7 of 7", "verification"]
     return {
       event: "work",

@@ -1,7 +1,8 @@
 import { Schema } from "effect"
 import { openBook, Profit, withPayment, withTotals } from "../../../../src/domain/outbox/Profit.ts"
 
-const [hour, hours] = [3_600_000, 24 * 24]
+const hour = 3_600_000
+const hours = 24 * 24
 
 /** An invented profit of 24 days, for the page's tests and pictures. Gas is expensive on two days and in one hour. */
 export const modelProfit = (now: number): typeof Profit.Encoded => {

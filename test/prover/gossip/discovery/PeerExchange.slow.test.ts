@@ -88,7 +88,8 @@ describe("provers find each other", () => {
     Effect.gen(function*() {
       const [port] = yield* freePorts(1)
       const bootstrap = [yield* addressOf((yield* makeNode()).gossip)]
-      const [listen, announce] = [[`/ip4/127.0.0.1/tcp/${port}`], [`/dns4/localhost/tcp/${port}`]]
+      const listen = [`/ip4/127.0.0.1/tcp/${port}`]
+      const announce = [`/dns4/localhost/tcp/${port}`]
       const named = yield* makeNode({ bootstrap, listen, announce, outbound: 1 })
       const other = yield* makeNode({ bootstrap })
       yield* until("they are connected", knows(other, named))

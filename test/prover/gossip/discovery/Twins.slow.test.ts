@@ -30,7 +30,8 @@ const withoutId = (address) => address.replace(/\/p2p\/.*/, "")
 /** A proxy that opens each connection to its target before a client asks for it. Returns its count of clients. */
 const startEagerProxy = Effect.fnUntraced(function*(port, target) {
   const open = () => connect(target, "127.0.0.1").on("error", () => {})
-  let [spare, clients] = [open(), 0]
+  let spare = open()
+  let clients = 0
   const server = createServer((client) => {
     clients++
     pipeline(client, spare, client, () => setTimeout(() => server.listening && (spare = open()), 200))
@@ -43,7 +44,8 @@ const startEagerProxy = Effect.fnUntraced(function*(port, target) {
 describe("a copied peer key", () => {
   live("raises an alarm at both nodes if they dial the same peer, and none at that peer", () =>
     Effect.gen(function*() {
-      const [identity, team] = [yield* newKey, yield* start({})]
+      const identity = yield* newKey
+      const team = yield* start({})
       const original = yield* start({ identity, bootstrap: [team.address] })
       yield* startGossip({ identity, redial: "50 millis", bootstrap: [team.address] })
       const [alarm] = yield* until("the copy has an alarm", activeAlarms, { holds: ({ length }) => length > 0 })
@@ -65,7 +67,9 @@ describe("a copied peer key", () => {
 describe("a node has no twin", () => {
   live("after a restart, or if its bootstrap list names itself", () =>
     Effect.gen(function*() {
-      const [identity, team, [port]] = [yield* newKey, yield* start({}), yield* freePorts(1)]
+      const identity = yield* newKey
+      const team = yield* start({})
+      const [port] = yield* freePorts(1)
       const listen = [`/ip4/127.0.0.1/tcp/${port}`]
       const before = yield* start({ identity, listen, bootstrap: [team.address] })
       yield* Effect.andThen(Effect.sleep("2 seconds"), before.stop)

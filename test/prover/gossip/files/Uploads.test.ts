@@ -3,7 +3,8 @@ import { type Upload, Uploads } from "../../../../src/prover/gossip/files/Upload
 import { PeerId } from "../../../../src/prover/gossip/ProofGossip.ts"
 import { range } from "../../../domain/builders.ts"
 
-const [first, second] = [range(0, 1).id, range(1, 2).id]
+const first = range(0, 1).id
+const second = range(1, 2).id
 
 const copyFor = (peer: string, more: Partial<Upload> = {}): Upload => {
   return { peer: PeerId.make(peer), id: first, size: 1_272_621, isKnown: false, ...more }

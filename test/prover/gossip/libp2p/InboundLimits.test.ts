@@ -16,7 +16,10 @@ describe("OC-1: places for connections that others open", () => {
   const guest = (since: number, score: number): Guest => ({ since, score, hasMerits: score >= 1 })
 
   it("OC-1: the oldest connection without merits is replaced first, but none within half a minute", () => {
-    const [old, older, good, fresh] = [guest(2, 0), guest(1, 0), guest(0, 50), guest(minute - 1, 0)]
+    const old = guest(2, 0)
+    const older = guest(1, 0)
+    const good = guest(0, 50)
+    const fresh = guest(minute - 1, 0)
     assert.strictEqual(whoLeaves([old, older, good, fresh], 4, minute), older)
     assert.strictEqual(whoLeaves([old, good, fresh], 4, minute), old)
     assert.isUndefined(whoLeaves([good, fresh], 4, minute))
@@ -35,8 +38,11 @@ describe("OC-1: places for connections that others open", () => {
   })
 
   it("OC-1: provers and bootstrap peers keep their places, and get one at once", () => {
-    const [prover, fresh] = [{ ...guest(0, 0), isPreferred: true }, guest(minute - 1, 0)]
-    const [good, better, best] = [guest(1, 10), guest(2, 20), guest(3, 30)]
+    const prover = { ...guest(0, 0), isPreferred: true }
+    const fresh = guest(minute - 1, 0)
+    const good = guest(1, 10)
+    const better = guest(2, 20)
+    const best = guest(3, 30)
     assert.strictEqual(whoLeaves([prover, good, better, best], 4, minute), good)
     assert.isUndefined(whoLeaves([prover, fresh], 2, minute))
     assert.strictEqual(whoLeaves([prover, fresh], 2, minute, true), fresh)
@@ -45,7 +51,8 @@ describe("OC-1: places for connections that others open", () => {
   it("OC-1: one delivered proof is worth a place for minutes, not for days", () => {
     let now = 0
     const scores = new PeerScores(defaultScores, () => now, () => undefined)
-    const [once, often] = [PeerId.make("once"), PeerId.make("often")]
+    const once = PeerId.make("once")
+    const often = PeerId.make("often")
     scores.delivered(once)
     for (let i = 0; i < 100; i++) scores.delivered(often)
     assert.isTrue(scores.hasMerits(once))

@@ -6,7 +6,9 @@ import { auditDeed } from "../../../../src/prover/roles/auditor/DeedAudit.ts"
 import { expectedOf } from "../../../../src/prover/roles/settler/Assembly.ts"
 import { prover } from "../../../domain/builders.ts"
 
-const [account, early, late] = [prover(1), prover(2), prover(3)]
+const account = prover(1)
+const early = prover(2)
+const late = prover(3)
 const blocks = [1, 2, 3, 4].map((number) => ({ number, prover: account, proverFees: 10n ** 18n }))
 const mergers = [early, late, account]
 const expected = [

@@ -7,7 +7,8 @@ import { raceTerms, updateCredits } from "../../../../src/domain/contracts/Updat
 import { makeDeedCheck } from "../../../../src/prover/roles/auditor/DeedCheck.ts"
 import { prover } from "../../../domain/builders.ts"
 
-const [account, eth] = [prover(1), 10n ** 18n]
+const account = prover(1)
+const eth = 10n ** 18n
 const blocks = [1, 2, 3, 4].map((number) => ({ number, prover: account, proverFees: eth }))
 const expected = blocks.map(({ number, proverFees }) => ({ block: number, account, kind: "leaf", amount: 0n, proverFees }))
 const at = (transaction) => ({ block: 9, blockHash: "0x09", timestamp: 1n, transaction })
@@ -23,7 +24,8 @@ const events = [
 const facts = Effect.succeed({ debts: 0n, vault: { unallocated: eth, protocolReserve: 0n, redundancyReserve: 0n } })
 
 const audit = Effect.fnUntraced(function*(paidFrom, changes = {}) {
-  const [asked, logged] = [[], []]
+  const asked = []
+  const logged = []
   const l1 = {
     account,
     events: () => Effect.as(Effect.sync(() => asked.push("events")), events),

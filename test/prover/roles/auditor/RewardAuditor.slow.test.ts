@@ -100,13 +100,15 @@ describe("RW-5, RW-7: the auditor", () => {
       const l1 = yield* L1
       const chain = yield* ModelChain
       const alarms = yield* Alarms
-      let [early, doubts] = [0, 0]
+      let early = 0
+      let doubts = 0
       const mining = stubOf(l1, {
         factsAt: Effect.fnUntraced(function*(block, question) {
           if ((yield* chain.head).number > block.number) return yield* l1.factsAt(block, question)
           // The question arrives just as the next block is made.
           yield* Stream.runHead(Stream.filter(chain.changes, ({ number }) => number > block.number))
-          const [right, next] = [yield* l1.factsAt(block, question), yield* l1.factsAt(yield* l1.latest, question)]
+          const right = yield* l1.factsAt(block, question)
+          const next = yield* l1.factsAt(yield* l1.latest, question)
           if (!Equal.equals(right, next)) early++
           return next
         })
@@ -138,8 +140,10 @@ describe("RW-5, RW-7: the auditor", () => {
 
   virtual("calls a reward final once, after L1 has finalized it and the outbox has concluded it", () =>
     Effect.gen(function*() {
-      const [l1, { mine }] = [yield* L1, yield* Knobs]
-      let [finalized, hasReceipts] = [0, false]
+      const l1 = yield* L1
+      const { mine } = yield* Knobs
+      let finalized = 0
+      let hasReceipts = false
       const receipt = (hash) => hasReceipts ? l1.receipt(hash) : Effect.succeedNone
       const final = []
       yield* startRoles().pipe(

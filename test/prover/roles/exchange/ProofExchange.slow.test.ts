@@ -24,7 +24,8 @@ import { pass, virtual } from "../../../laboratory/simulation/virtual.ts"
 const domain = { chainId: 1n, stateUpdate: toAddress(pad("0x77", { size: 20 })) }
 const keys = (["0x01", "0x02", "0x03", "0x04"] as const).map((key) => pad(key, { size: 32 }))
 const accounts: ReadonlyArray<Address> = keys.map((key) => toAddress(privateKeyToAddress(key)))
-const [fast, slow] = [Duration.seconds(4), Duration.hours(1)]
+const fast = Duration.seconds(4)
+const slow = Duration.hours(1)
 
 /** A block every ten seconds, and some operators registered, the first two unless told. */
 const world = (network: Partial<MemoryNetworkOptions> = {}, registered = 2, ledger = {}) =>
@@ -145,7 +146,8 @@ describe("OC-1: nodes that exchange proofs", () => {
       const prover = yield* start(1, fast)
       const reader = yield* start(2, slow)
       yield* pass(300)
-      const [there, here] = [yield* blocksOf(prover), yield* blocksOf(reader)]
+      const there = yield* blocksOf(prover)
+      const here = yield* blocksOf(reader)
       assert.isAtLeast(there.length, 25)
       assert.isAtLeast(here.length, there.length - 7, "at most what came since the last round of questions")
       assert.isAbove((yield* viewOf(reader)).fetched, 0)
@@ -300,7 +302,8 @@ describe("OC-1: a node that lags blames no peer", () => {
 
   virtual("while it reads the ledger again", () =>
     Effect.gen(function*() {
-      const [ledger, { shout }] = [yield* ModelLedger, yield* MemoryNetwork]
+      const ledger = yield* ModelLedger
+      const { shout } = yield* MemoryNetwork
       const reader = yield* start(1, slow)
       yield* pass(65)
       yield* Ref.set(ledger.sick, true)
@@ -316,7 +319,8 @@ describe("OC-1: a node that lags blames no peer", () => {
 
   virtual("while it still has blocks that the rollup has replaced (CP-4)", () =>
     Effect.gen(function*() {
-      const [ledger, { shout }] = [yield* ModelLedger, yield* MemoryNetwork]
+      const ledger = yield* ModelLedger
+      const { shout } = yield* MemoryNetwork
       const reader = yield* start(1, slow)
       yield* pass(605)
       yield* Ref.set(ledger.sick, true)

@@ -183,7 +183,8 @@ type Surroundings = Layer.Success<typeof modelPorts>
 const stories: ReadonlyArray<readonly [story: string, happens: (call: Call) => Effect.Effect<void, unknown, Surroundings | Scope.Scope>]> = [
   ["of two processes that offer it at once, one is taken; it is done once, and not again", (call) =>
     Effect.gen(function*() {
-      const [a, b] = [yield* anotherOutbox(), yield* anotherOutbox()]
+      const a = yield* anotherOutbox()
+      const b = yield* anotherOutbox()
       const exits = yield* Effect.all([a, b, a, b].map((outbox) => Effect.exit(outbox.offer(intentOf(call)))), { concurrency: "unbounded" })
       assert.strictEqual(exits.filter(Exit.isSuccess).length, 1)
       yield* Effect.all([bringForward(a, isFree), bringForward(b, isFree)], { concurrency: "unbounded" })
@@ -550,7 +551,8 @@ describe("ND-3: the hot account", () => {
 
   virtual("an alarm quotes the refusal of a replacement, and the log names the offer that L1 has included", () =>
     inModel(Effect.gen(function*() {
-      const [l1, { gasPrice }] = [yield* L1, yield* Knobs]
+      const l1 = yield* L1
+      const { gasPrice } = yield* Knobs
       const reason = "tx fee (2 ether) exceeds the configured cap (1 ether)"
       let first
       const send = (signed) => (first ??= signed.hash) === signed.hash ? l1.send(signed) : new TransactionRefused({ reason })

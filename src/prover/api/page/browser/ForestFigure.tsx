@@ -53,7 +53,8 @@ const useForest = () => {
 export const ForestFigure = () => {
   const { canvas, painter } = useForest()
   const dragged = useRef<{ readonly x: number; readonly last: number } | undefined>(undefined)
-  const [now, seen] = [chain.value, scene.value]
+  const now = chain.value
+  const seen = scene.value
   if (!now || !seen) return <canvas ref={canvas} class="forest" aria-hidden="true" />
 
   const { newest } = seen

@@ -19,7 +19,8 @@ const paletteOf = (element: Element): Palette => {
 }
 
 /** Pixels below the ground where roots begin, and where they meet. */
-const [rootsFrom, rootsTo] = [30, 92]
+const rootsFrom = 30
+const rootsTo = 92
 
 /** How large a crown is: the heaviest tree is the one with the most prover gas. */
 const weightOf = (block: Block | undefined, mostGas: number): number => 0.6 + 0.4 * Math.sqrt(Number(block?.proverGas ?? 0) / mostGas)
@@ -96,7 +97,8 @@ export class Painter {
   #paint(now: number): void {
     this.#frame = undefined
     const view = this.#view
-    const [width, height] = [this.#canvas.clientWidth, this.#canvas.clientHeight]
+    const width = this.#canvas.clientWidth
+    const height = this.#canvas.clientHeight
     if (view === undefined || width === 0) return
     const passed = Math.min(0.1, (now - this.#paintedAt) / 1_000)
     this.#paintedAt = now
@@ -127,7 +129,8 @@ export class Painter {
   /** The light that falls on the heaviest tree, from the tip to its end. */
   #paintLight({ chain: { provenTo, tip } }: View): void {
     if (provenTo.number <= tip.number) return
-    const [left, right] = [this.viewport.x(tip.number), this.viewport.x(provenTo.number)]
+    const left = this.viewport.x(tip.number)
+    const right = this.viewport.x(provenTo.number)
     const context = this.#context
     const fade = context.createLinearGradient(0, 0, 0, this.viewport.ground)
     fade.addColorStop(0, this.#palette.paper)
@@ -150,7 +153,8 @@ export class Painter {
     const context = this.#context
     const grown = new Map<string, number>()
     const shown: Array<readonly [Tree, number]> = []
-    const [lit, unlit] = [new Path2D(), new Path2D()]
+    const lit = new Path2D()
+    const unlit = new Path2D()
     for (let end = first; end < last + scene.widest; end++)
       for (const tree of scene.trees.get(end) ?? []) {
         if (tree.from >= last) continue
@@ -159,14 +163,16 @@ export class Painter {
         const share = this.#moved(this.#grown.get(key) ?? (this.#grown.size === 0 ? 1 : 0), 1, passed, 0.01)
         grown.set(key, share)
         shown.push([tree, share])
-        const [x, y] = [this.viewport.x((tree.from + tree.to) / 2), this.viewport.y(tree)]
+        const x = this.viewport.x((tree.from + tree.to) / 2)
+        const y = this.viewport.y(tree)
         const path = tree.isLit ? lit : unlit
         if (tree.to === tree.from + 1) {
           path.moveTo(x, this.viewport.ground)
           path.lineTo(x, this.viewport.ground - (this.viewport.ground - y) * share)
         }
         for (const branch of branchesOf(scene.trees, tree)) {
-          const [branchX, branchY] = [this.viewport.x((branch.from + branch.to) / 2), this.viewport.y(branch)]
+          const branchX = this.viewport.x((branch.from + branch.to) / 2)
+          const branchY = this.viewport.y(branch)
           path.moveTo(branchX, branchY)
           path.bezierCurveTo(branchX, (branchY + y) / 2, x, branchY, x, branchY + (y - branchY) * share)
         }
@@ -181,7 +187,8 @@ export class Painter {
 
     const mostGas = Math.max(1, ...shown.map(([{ to }]) => Number(blockOf(scene, to)?.proverGas ?? 0)))
     for (const [tree, share] of shown) {
-      const [x, y] = [this.viewport.x((tree.from + tree.to) / 2), this.viewport.y(tree)]
+      const x = this.viewport.x((tree.from + tree.to) / 2)
+      const y = this.viewport.y(tree)
       const radius = this.#radius * share * weightOf(blockOf(scene, tree.to), mostGas)
       if (tree.to > tree.from + 1) this.#paintFork(tree, x, y, share)
       else {
@@ -318,7 +325,8 @@ export class Painter {
   /** The roots of each update: the blocks that it settled, and who brought them to L1. */
   #paintRoots({ chain: { provenTo, tip }, scene }: View, first: number, last: number, passed: number): void {
     const context = this.#context
-    const [from, to] = [this.viewport.ground + rootsFrom, this.viewport.ground + rootsTo]
+    const from = this.viewport.ground + rootsFrom
+    const to = this.viewport.ground + rootsTo
     const reached = new Map<string, number>()
     for (const update of scene.updates) {
       if (update.to < first || update.from > last) continue

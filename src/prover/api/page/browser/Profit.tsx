@@ -109,7 +109,8 @@ const History = (props: HistoryProps): VNode => {
   const bars = barsOf(props)
   const known = bars.filter(({ wei }) => wei !== undefined)
   const sizes = bars.map(({ wei = 0n }) => Number(wei))
-  const [top, bottom] = [Math.max(1, ...sizes), Math.min(0, ...sizes)]
+  const top = Math.max(1, ...sizes)
+  const bottom = Math.min(0, ...sizes)
   const yOf = (size: number): number => 98 * (top - size) / (top - bottom)
   const outline = (x: number): string => `M${x + 0.15} ${yOf(0)}h.7V${yOf(sizes[x]!)}h-.7z`
   const at = picked.value < 0 ? bars.length - 1 : picked.value

@@ -24,11 +24,15 @@ export interface View {
 /** Pixels from the ground to the lowest crowns. */
 export const stem = 84
 /** Pixels from one level to the next, above the highest crown, and below the ground. */
-const [storey, sky, soil] = [46, 34, 116]
+const storey = 46
+const sky = 34
+const soil = 116
 /** The least and the largest width of a block in pixels. */
-const [narrowest, broadest] = [11, 40]
+const narrowest = 11
+const broadest = 40
 /** Blocks in view before the tip, and after the last one that a prover works on. */
-const [settledInView, waitingInView] = [18, 6]
+const settledInView = 18
+const waitingInView = 6
 /** The free space after the newest block, in blocks. */
 const margin = 1.5
 
